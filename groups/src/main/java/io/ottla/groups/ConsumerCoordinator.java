@@ -99,7 +99,7 @@ public final class ConsumerCoordinator {
       draft.put(member);
     }
     ConsumerSession session = session(request.group(), member.id(), nowMs);
-    session.beat(request.owned(), nowMs);
+    session.beat(request, nowMs);
     boolean hasLetGo = release(draft, member, session);
     if (isChanged || hasLetGo || !balanced.contains(request.group(), topics)) {
       balanced.balance(draft, topics);
@@ -243,7 +243,7 @@ public final class ConsumerCoordinator {
         return refused(ClassicRefusal.STALE_EPOCH); // perhaps of an earlier ownership
       }
     }
-    session(request.group(), member.get().id(), nowMs).beat(Optional.empty(), nowMs);
+    session(request.group(), member.get().id(), nowMs).touch(nowMs);
     List<GroupRecord> records = new ArrayList<>();
     request
         .offsets()

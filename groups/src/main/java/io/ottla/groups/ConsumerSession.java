@@ -6,7 +6,17 @@ import io.ottla.groups.state.TopicPartition;
 import java.util.Optional;
 import java.util.Set;
 
-/** The session of a member of Kafka's consumer protocol. Has one owner, the coordinator. */
+/**
+ * The session of a member of Kafka's consumer protocol. Has one owner, the coordinator.
+ *
+ * <p>A member reports its partitions when it has finished taking an assignment. It also repeats
+ * them after an error or a missing answer, perhaps while it takes an older assignment. So a
+ * repeated report counts only if it is exactly the present assignment. Otherwise the member still
+ * has something to do, and will report again.
+ *
+ * <p>Such a report cannot show that the member is taking more than it has. Then it may read a
+ * partition beside the new owner for a moment, as with Kafka. Its commits there are refused.
+ */
 final class ConsumerSession {
   private long lastSeenMs;
   private long stableAtMs;
@@ -16,16 +26,27 @@ final class ConsumerSession {
   /** Whether the member has said what it owns since it was told something else than before. */
   private boolean hasAnswered;
 
+  /** Whether the last heartbeat has repeated what the member owns. */
+  private boolean hasRepeated;
+
   ConsumerSession(long nowMs) {
     this.lastSeenMs = nowMs;
     this.stableAtMs = nowMs;
   }
 
-  /** Notes a heartbeat with the partitions that the member has, if it says so. */
-  void beat(Optional<Set<TopicPartition>> reported, long nowMs) {
+  /** Notes a sign of life. */
+  void touch(long nowMs) {
     lastSeenMs = nowMs;
-    owned = reported.or(() -> owned);
-    hasAnswered |= reported.isPresent();
+  }
+
+  /** Notes a heartbeat with the partitions that the member has, if it says so. */
+  void beat(ConsumerRequest request, long nowMs) {
+    touch(nowMs);
+    hasRepeated = request.owned().isPresent() && (request.topics().isPresent() || told.isEmpty());
+    if (request.owned().isPresent()) {
+      owned = request.owned();
+      hasAnswered = !hasRepeated || owned.equals(told);
+    }
   }
 
   long lastSeenMs() {
@@ -51,8 +72,7 @@ final class ConsumerSession {
     Optional<Set<TopicPartition>> now = Optional.of(assigned);
     boolean isSame = told.equals(now);
     boolean isKnown = isSame && !isAsked;
-    // What an earlier coordinator has told is not known: then the last report has to do.
-    hasAnswered &= isSame || told.isEmpty();
+    hasAnswered = hasRepeated ? owned.equals(now) : hasAnswered && isSame;
     told = now;
     return isKnown ? Optional.empty() : now;
   }

@@ -46,8 +46,12 @@ class ConsumerGroupsTest {
   }
 
   private ClassicReply<?> commit(String member, int epoch, TopicPartition partition) {
+    return commit(member, epoch, partition, 7);
+  }
+
+  private ClassicReply<?> commit(String member, int epoch, TopicPartition partition, long offset) {
     var offsets = new TreeMap<TopicPartition, CommittedOffset>();
-    offsets.put(partition, CommittedOffset.of("x", 7, -1, "", 1_000_000));
+    offsets.put(partition, CommittedOffset.of("x", offset, -1, "", 1_000_000));
     var commit =
         new ClassicRequest.Commit(ClassicWorld.GROUP, ClassicWorld.caller(member), epoch, offsets);
     return world.now(world.coordinators.commit(commit, world, world.nowMs));
@@ -105,10 +109,81 @@ class ConsumerGroupsTest {
     ConsumerPlace again = beat("a", less.epoch());
     assertThat(again.assigned()).contains(all);
     TopicPartition returned = moved.iterator().next();
-    assertThat(commit("a", less.epoch(), returned))
-        .isEqualTo(ClassicReply.refused(ClassicRefusal.STALE_EPOCH));
-    assertThat(commit("a", again.epoch(), returned)).isInstanceOf(Ready.class);
+    assertThat(commit("a", again.epoch(), returned, 120)).isInstanceOf(Ready.class);
+    assertThat(List.of(first.epoch(), less.epoch()))
+        .map(epoch -> (Object) commit("a", epoch, returned, 50))
+        .containsOnly(ClassicReply.refused(ClassicRefusal.STALE_EPOCH));
+    assertThat(world.committed(returned.partition())).isEqualTo(120);
     assertThat(commit("a", again.epoch(), kept.contains(T0) ? T0 : returned))
         .isInstanceOf(Ready.class);
+  }
+
+  @Test
+  void aNewCoordinatorWaitsForWhatTheMemberMayStillBeTaking() {
+    ConsumerPlace first = joins("a", "t");
+    Set<TopicPartition> all = first.assigned().orElseThrow();
+    // It takes the partitions slowly, while another member joins and the coordinator changes.
+    ConsumerPlace second = joins("b", "t");
+    world.failOver();
+    ConsumerPlace less = owns("a", first.epoch(), Set.of());
+
+    beat("a", less.epoch());
+    assertThat(owns("b", second.epoch(), Set.of()).assigned()).contains(Set.of());
+
+    owns("a", less.epoch(), all);
+    owns("a", less.epoch(), less.assigned().orElseThrow());
+    assertThat(beat("b", second.epoch()).assigned().orElseThrow()).hasSize(2);
+  }
+
+  @Test
+  void aNewCoordinatorBelievesAMemberThatHasLetGoAlready() {
+    ConsumerPlace first = joins("a", "t");
+    owns("a", first.epoch(), first.assigned().orElseThrow());
+    ConsumerPlace second = joins("b", "t");
+    ConsumerPlace less = beat("a", first.epoch());
+    world.failOver();
+
+    owns("a", less.epoch(), less.assigned().orElseThrow());
+    beat("a", less.epoch());
+
+    assertThat(owns("b", second.epoch(), Set.of()).assigned().orElseThrow()).hasSize(2);
+  }
+
+  /** The heartbeat that follows an error or a missing answer. */
+  private ConsumerPlace saysAllAgain(String member, int epoch, Set<TopicPartition> owned) {
+    return beat(member, epoch, Optional.of(List.of("t")), Optional.of(owned));
+  }
+
+  @Test
+  void aRepeatedReportDoesNotLetGoOfWhatTheMemberIsStillTaking() {
+    ConsumerPlace first = joins("a", "t");
+    ConsumerPlace second = joins("b", "t");
+    beat("a", first.epoch()); // the answer is lost
+
+    ConsumerPlace less = saysAllAgain("a", first.epoch(), Set.of());
+    beat("a", less.epoch());
+    assertThat(beat("b", second.epoch()).assigned()).isEmpty();
+
+    owns("a", less.epoch(), less.assigned().orElseThrow());
+    assertThat(beat("b", second.epoch()).assigned().orElseThrow()).hasSize(2);
+  }
+
+  @Test
+  void partitionsOfWhichAMemberNeverHeardGoToOthers() {
+    ConsumerPlace first = joins("a", "t");
+    joins("b", "t");
+    ConsumerPlace half = beat("a", first.epoch());
+    Set<TopicPartition> kept = half.assigned().orElseThrow();
+    owns("a", half.epoch(), kept);
+    beat("b", ConsumerRequest.LEAVES);
+    beat("a", half.epoch()); // the answer with all partitions is lost
+    ConsumerPlace third = joins("c", "t");
+
+    // The member is told what it has, so it will not report again.
+    ConsumerPlace same = saysAllAgain("a", half.epoch(), kept);
+    assertThat(same.assigned()).contains(kept);
+    beat("a", same.epoch());
+
+    assertThat(beat("c", third.epoch()).assigned().orElse(Set.of())).hasSize(2);
   }
 }

@@ -118,6 +118,12 @@ class RandomConsumerGroupsTest {
     /** Whether the member has taken something since it last said what it owns. */
     private boolean hasNews;
 
+    /** The assignment in the coordinator's last answer, even if this answer was lost. */
+    private Set<TopicPartition> told = Set.of();
+
+    /** The partitions of which no coordinator can know that the member takes them. */
+    private final Set<TopicPartition> hidden = new TreeSet<>();
+
     private long seenMs;
 
     /** Whether the member was silent for so long that its partitions may be others'. */
@@ -143,6 +149,7 @@ class RandomConsumerGroupsTest {
       target = Optional.empty();
       taking = Optional.empty();
       lastTarget = Set.of();
+      hidden.clear();
       hasNews = false;
       isLost = false;
     }
@@ -192,6 +199,7 @@ class RandomConsumerGroupsTest {
       Set<TopicPartition> reported = new TreeSet<>(owned);
       ClassicReply<ConsumerPlace> reply =
           request(epoch, isNews ? Optional.of(reported) : Optional.empty());
+      noteWhatIsHidden(reply);
       if (!run.isCalm && run.random.nextInt(10) == 0) {
         run.note(name + " gets no answer");
         sent = Optional.empty();
@@ -229,18 +237,35 @@ class RandomConsumerGroupsTest {
       }
     }
 
+    /**
+     * A member that repeats exactly its assignment looks as if it had finished. The protocol has no
+     * way to say that it is still taking an older one.
+     */
+    private void noteWhatIsHidden(ClassicReply<ConsumerPlace> reply) {
+      boolean looksFinished = owned.equals(told);
+      if (reply instanceof ClassicReply.Ready<ConsumerPlace>(ConsumerPlace place)) {
+        told = place.assigned().orElse(told);
+      }
+      if (sent.isEmpty() && (looksFinished || owned.equals(told))) {
+        taking.ifPresent(hidden::addAll);
+        target.ifPresent(hidden::addAll);
+      }
+    }
+
     private void take(Set<TopicPartition> next) {
       taking = Optional.empty();
       hasNews = true;
       for (TopicPartition partition : next) {
         for (Actor other : run.actors) {
           boolean areAlive = isAlive() && other.isAlive();
-          assertThat(!other.equals(this) && areAlive && other.owned.contains(partition))
+          boolean isKnown = !hidden.contains(partition) && !other.hidden.contains(partition);
+          assertThat(!other.equals(this) && areAlive && isKnown && other.owned.contains(partition))
               .as("%s takes %d, which %s has", name, partition.partition(), other.name)
               .isFalse();
         }
       }
       owned = new TreeSet<>(next);
+      hidden.removeIf(one -> !next.contains(one) && !target.orElse(next).contains(one));
       run.note(name + " has " + text(owned));
       if (!owned.isEmpty()) {
         commit();
