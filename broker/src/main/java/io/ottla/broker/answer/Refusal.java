@@ -103,4 +103,9 @@ public record Refusal(
   public Refusal perhapsAppended() {
     return new Refusal(code, detail, Optional.of(Appended.UNKNOWN), facts);
   }
+
+  /** Returns whether this field is to blame. */
+  public boolean isInField(String field) {
+    return facts.contains(new Fact.Field(field));
+  }
 }

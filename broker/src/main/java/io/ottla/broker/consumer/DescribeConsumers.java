@@ -117,7 +117,7 @@ public final class DescribeConsumers {
         member.active(),
         seen.lastSeenMs(),
         member.subscription().topics().stream()
-            .filter(topic -> permit.coversTopic(seen.cluster(), topic))
+            .filter(topic -> permit.coversTopicIn(seen.cluster(), topic, seen.name().group()))
             .toList(),
         member.owned().size());
   }

@@ -134,7 +134,7 @@ public final class DescribeGroups {
                     .then(progress -> Answer.ok(describe(cluster, seen, progress.partitions()))));
   }
 
-  private static GroupDescription describe(
+  private GroupDescription describe(
       ServingCluster cluster, GroupPositions seen, List<PartitionProgress> progress) {
     Group group = seen.group();
     Map<PollResult.TopicPartition, OptionalLong> owners = owners(cluster, group);
@@ -149,7 +149,9 @@ public final class DescribeGroups {
     return new GroupDescription(
         summary(cluster, group),
         group.header().map(GroupHeader::protocol).orElse(GroupHeader.OTTLA),
-        group.members().values().stream().map(DescribeGroups::describe).toList(),
+        group.members().values().stream()
+            .map(member -> describe(directory.permit().shown(cluster.name(), group.name(), member)))
+            .toList(),
         partitions,
         progress.stream().mapToLong(PartitionProgress::lag).sum(),
         GroupCoordinators.dataGroupOf(group.name(), cluster.dataGroups().size()) - 1);
@@ -166,7 +168,9 @@ public final class DescribeGroups {
 
   private GroupSummary summary(ServingCluster cluster, Group group, GroupLags lags) {
     Map<String, OptionalLong> byTopic = lags.of(group);
-    byTopic.keySet().removeIf(topic -> !directory.permit().coversTopic(cluster.name(), topic));
+    byTopic
+        .keySet()
+        .removeIf(topic -> !directory.permit().coversTopicIn(cluster.name(), topic, group.name()));
     return new GroupSummary(
         summary(cluster, group), List.copyOf(byTopic.keySet()), GroupLags.sum(byTopic.values()));
   }

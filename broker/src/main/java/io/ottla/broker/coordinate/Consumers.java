@@ -6,6 +6,7 @@ import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.serve.Permit;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
+import io.ottla.broker.store.LedReplica;
 import io.ottla.metadata.Consumer;
 import io.ottla.metadata.Topic;
 import java.util.Optional;
@@ -27,9 +28,18 @@ public final class Consumers {
     public String memberId() {
       return Long.toString(consumer.id());
     }
+
+    /** Returns the topic of this name, if the caller may use it in the consumer's group. */
+    public Answer<Topic> topic(String name) {
+      Optional<Refusal> forbidden =
+          permit.refusalOfTopic(cluster.name(), name, Optional.of(consumer.group()));
+      return forbidden.isPresent()
+          ? Answer.refused(forbidden.get())
+          : Consumers.topic(cluster, name);
+    }
   }
 
-  /** Returns the consumer with this id. */
+  /** Returns the consumer with this id, if the caller may use all its topics in its group. */
   public Answer<Found> find(long consumerId) {
     Optional<ServingCluster> cluster = directory.clusterOfId(consumerId);
     if (cluster.isEmpty()) {
@@ -38,14 +48,37 @@ public final class Consumers {
     boolean certain = cluster.get().viewIsCurrent();
     Optional<Consumer> consumer = cluster.get().view().consumer(consumerId);
     if (consumer.isPresent()) {
-      Permit permit = directory.permit();
-      Optional<Refusal> forbidden =
-          permit.refusalOfGroup(cluster.get().name(), consumer.get().group());
-      return forbidden.isPresent()
-          ? Answer.refused(forbidden.get())
-          : Answer.ok(new Found(cluster.get(), consumer.get(), permit));
+      Found found = new Found(cluster.get(), consumer.get(), directory.permit());
+      return found.permit().isUnlimited()
+          ? Answer.ok(found)
+          : LeaderWait.in(found.cluster(), () -> permitted(found));
     }
     return Answer.refused(certain ? notFound(consumerId) : notReady(cluster.get()));
+  }
+
+  /** Only the group's coordinator knows the consumer's topics, so it has to have a leader. */
+  private static Answer<Found> permitted(Found found) {
+    ServingCluster cluster = found.cluster();
+    String group = found.consumer().group();
+    Optional<Refusal> forbidden = found.permit().refusalOfGroup(cluster.name(), group);
+    if (forbidden.isPresent()) {
+      return Answer.refused(forbidden.get());
+    }
+    Optional<LedReplica> led =
+        cluster
+            .dataGroup(GroupCoordinators.dataGroupOf(group, cluster.dataGroups().size()))
+            .ledHere();
+    if (led.isEmpty()) {
+      return Answer.refused(GroupRefusals.noLeader("the coordinator of group " + group));
+    }
+    return led.get()
+        .groups()
+        .group(group)
+        .flatMap(recorded -> recorded.member(found.memberId()))
+        .map(member -> member.subscription().topics())
+        .flatMap(topics -> found.permit().refusalOfTopics(cluster.name(), topics, group))
+        .<Answer<Found>>map(Answer::refused)
+        .orElseGet(() -> Answer.ok(found));
   }
 
   /** Returns the topic of this name from the cluster. */

@@ -14,6 +14,7 @@ import io.ottla.groups.classic.ClassicDescription;
 import io.ottla.groups.state.Group;
 import io.ottla.groups.state.GroupHeader;
 import io.ottla.groups.state.GroupView;
+import io.ottla.groups.state.Member;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -93,12 +94,20 @@ public final class CoordinatedGroups {
             granted -> {
               Group recorded =
                   runner.groups().flatMap(view -> view.group(name)).orElse(Group.empty(name));
-              CoordinatedGroup group = of(recorded, granted.value());
+              CoordinatedGroup group = of(shown(cluster, recorded), granted.value());
               return group.isAbsent()
                   ? Answer.refused(
                       RefusalCode.GROUP_NOT_FOUND, "there is no group " + Refusal.repeated(name))
                   : Answer.ok(group);
             });
+  }
+
+  /** Returns the group with its members as the caller may see them. */
+  private Group shown(ServingCluster cluster, Group group) {
+    SortedMap<String, Member> members = new TreeMap<>(group.members());
+    members.replaceAll(
+        (_, member) -> described.permit().shown(cluster.name(), group.name(), member));
+    return new Group(group.name(), group.header(), members, group.offsets());
   }
 
   /** Deletes a group without active members, with its commits. */

@@ -24,6 +24,7 @@ import io.ottla.groups.classic.ClassicReply.Waiting;
 import io.ottla.groups.classic.ClassicRequest;
 import io.ottla.groups.decision.Decision;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
@@ -52,9 +53,9 @@ public final class GroupMembership {
    */
   public Answer<ClassicReply<Joined>> join(ServingCluster cluster, ClassicRequest.Join request)
       throws InterruptedException {
-    Optional<Refusal> refusal =
-        ConsumerRegistration.groupRefusal(Optional.of(request.group()))
-            .or(() -> forbidden(cluster, request));
+    List<String> topics =
+        request.protocols().stream().flatMap(protocol -> protocol.topics().stream()).toList();
+    Optional<Refusal> refusal = refusalToRead(cluster, request.group(), topics);
     return refusal.isPresent()
         ? Answer.refused(refusal.get())
         : decide(
@@ -91,8 +92,7 @@ public final class GroupMembership {
   public Answer<ClassicReply<ConsumerPlace>> heartbeat(
       ServingCluster cluster, ConsumerRequest request) {
     Optional<Refusal> refusal =
-        ConsumerRegistration.groupRefusal(Optional.of(request.group()))
-            .or(() -> directory.permit().refusalOfGroup(cluster.name(), request.group()));
+        refusalToRead(cluster, request.group(), request.topics().orElse(List.of()));
     return refusal.isPresent()
         ? Answer.refused(refusal.get())
         : coordinators
@@ -117,6 +117,14 @@ public final class GroupMembership {
             .of(cluster, request.group())
             .decide(decide)
             .then(granted -> Answer.ok(granted.value()));
+  }
+
+  /** A member that may not read a topic would only keep its partitions from the others. */
+  private Optional<Refusal> refusalToRead(
+      ServingCluster cluster, String group, List<String> topics) {
+    return ConsumerRegistration.groupRefusal(Optional.of(group))
+        .or(() -> directory.permit().refusalOfGroup(cluster.name(), group))
+        .or(() -> directory.permit().refusalOfTopics(cluster.name(), topics, group));
   }
 
   private Optional<Refusal> forbidden(ServingCluster cluster, ClassicRequest request) {

@@ -10,7 +10,6 @@ import io.ottla.broker.coordinate.GroupRefusals;
 import io.ottla.broker.coordinate.LeaderBounds;
 import io.ottla.broker.coordinate.LeaderWait;
 import io.ottla.broker.offset.CommitRequest.PartitionOffset;
-import io.ottla.broker.serve.Permit;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.groups.classic.ClassicRefusal;
@@ -95,7 +94,7 @@ public final class GroupOffsets {
     List<Optional<RefusalCode>> refusals = new ArrayList<>();
     SortedMap<TopicPartition, CommittedOffset> offsets = new TreeMap<>();
     for (Commit commit : request.commits()) {
-      switch (check(cluster, commit)) {
+      switch (check(cluster, request.group(), commit)) {
         case Answer.Ok<Topic>(Topic topic) -> {
           refusals.add(Optional.empty());
           TopicPartition partition = new TopicPartition(topic.id(), commit.partition().partition());
@@ -129,9 +128,9 @@ public final class GroupOffsets {
         .or(() -> directory.permit().refusalOfGroup(cluster.name(), group));
   }
 
-  private Answer<Topic> check(ServingCluster cluster, Commit commit) {
+  private Answer<Topic> check(ServingCluster cluster, String group, Commit commit) {
     NamedPartition partition = commit.partition();
-    if (!directory.permit().coversTopic(cluster.name(), partition.topic())) {
+    if (!directory.permit().coversTopicIn(cluster.name(), partition.topic(), group)) {
       return Answer.refused(RefusalCode.FORBIDDEN, "no right to the topic");
     }
     int metadataBytes = commit.metadata().getBytes(StandardCharsets.UTF_8).length;
@@ -149,8 +148,7 @@ public final class GroupOffsets {
   /** Returns the commits of a group in the topics that the caller may see; none without a group. */
   public Answer<SortedMap<NamedPartition, CommittedOffset>> fetch(
       ServingCluster cluster, String group) {
-    Permit permit = described.permit();
-    Optional<Refusal> forbidden = permit.refusalOfGroup(cluster.name(), group);
+    Optional<Refusal> forbidden = described.permit().refusalOfGroup(cluster.name(), group);
     if (forbidden.isPresent()) {
       return Answer.refused(forbidden.get());
     }
@@ -160,26 +158,29 @@ public final class GroupOffsets {
           Optional<GroupView> groups = coordinators.of(cluster, group).groups();
           return groups.isEmpty()
               ? Answer.refused(GroupRefusals.noLeader("the coordinator of group " + group))
-              : Answer.ok(named(cluster, groups.get().group(group), permit));
+              : Answer.ok(named(cluster, groups.get().group(group).orElse(Group.empty(group))));
         });
   }
 
-  private static SortedMap<NamedPartition, CommittedOffset> named(
-      ServingCluster cluster, Optional<Group> group, Permit permit) {
+  /** Returns whether the caller may see the commits of a group in this topic. */
+  public boolean shows(ServingCluster cluster, String group, String topic) {
+    return described.permit().coversTopicIn(cluster.name(), topic, group);
+  }
+
+  private SortedMap<NamedPartition, CommittedOffset> named(ServingCluster cluster, Group group) {
     SortedMap<NamedPartition, CommittedOffset> named =
         new TreeMap<>(
             Comparator.comparing(NamedPartition::topic)
                 .thenComparingInt(NamedPartition::partition));
     LogBounds bounds = new LeaderBounds(cluster);
     group
-        .map(Group::offsets)
-        .orElse(new TreeMap<>())
+        .offsets()
         .forEach(
             (partition, offset) ->
                 cluster
                     .view()
                     .topic(partition.topicId())
-                    .filter(topic -> permit.coversTopic(cluster.name(), topic.name()))
+                    .filter(topic -> shows(cluster, group.name(), topic.name()))
                     .ifPresent(
                         topic ->
                             named.put(
@@ -203,7 +204,7 @@ public final class GroupOffsets {
     SortedMap<TopicPartition, String> found = new TreeMap<>();
     Map<TopicPartition, NamedPartition> names = new HashMap<>();
     for (NamedPartition partition : partitions) {
-      switch (check(cluster, new Commit(partition, 0, -1, ""))) {
+      switch (check(cluster, group, new Commit(partition, 0, -1, ""))) {
         case Answer.Ok<Topic>(Topic topic) -> {
           TopicPartition id = new TopicPartition(topic.id(), partition.partition());
           found.put(id, topic.name());

@@ -2,6 +2,7 @@ package io.ottla.broker.observe;
 
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
+import io.ottla.broker.consumer.GroupLags;
 import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.coordinate.LeaderWait;
 import io.ottla.broker.history.ClusterActivity;
@@ -83,7 +84,15 @@ public final class DescribeHistory {
 
   private Answer<History<Long>> ofKnownGroup(ServingCluster cluster, String group) {
     return DescribeOffsets.read(coordinators.of(cluster, group), cluster, group, _ -> Set.of())
-        .then(_ -> Answer.ok(history(cluster, activity -> activity.lag(group))));
+        .then(
+            seen -> {
+              // Only the sum of all its topics is recorded.
+              List<String> topics = List.copyOf(new GroupLags(cluster).of(seen.group()).keySet());
+              boolean isShown =
+                  directory.permit().refusalOfTopics(cluster.name(), topics, group).isEmpty();
+              return Answer.ok(
+                  history(cluster, activity -> activity.lag(group).filter(_ -> isShown)));
+            });
   }
 
   private <T> History<T> history(

@@ -61,11 +61,11 @@ public final class SummarizeTopics {
     GroupLags known = new GroupLags(cluster);
     Map<String, Long> longest = new HashMap<>();
     for (Group group : NamedGroups.of(cluster)) {
-      if (directory.permit().coversGroup(cluster.name(), group.name())) {
-        known
-            .of(group)
-            .forEach((topic, lag) -> lag.ifPresent(all -> longest.merge(topic, all, Math::max)));
-      }
+      Map<String, OptionalLong> lags = known.of(group);
+      lags.keySet()
+          .removeIf(
+              topic -> !directory.permit().coversTopicIn(cluster.name(), topic, group.name()));
+      lags.forEach((topic, lag) -> lag.ifPresent(all -> longest.merge(topic, all, Math::max)));
     }
     return longest;
   }

@@ -122,7 +122,7 @@ public final class CommitOffsets {
   /** Returns the named topic, or the only topic that the consumer subscribed to. */
   static Answer<Topic> topicOf(Found found, CoordinatorRunner runner, Optional<String> name) {
     if (name.isPresent()) {
-      return Consumers.topic(found.cluster(), name.get());
+      return found.topic(name.get());
     }
     Optional<GroupView> groups = runner.groups();
     if (groups.isEmpty()) {
@@ -137,7 +137,7 @@ public final class CommitOffsets {
             .map(member -> member.subscription().topics())
             .orElse(List.of());
     return subscribed.size() == 1
-        ? Consumers.topic(found.cluster(), subscribed.getFirst())
+        ? found.topic(subscribed.getFirst())
         : Answer.refused(
             Refusal.invalid("topic", "topic is required: the consumer does not have exactly one"));
   }

@@ -56,7 +56,7 @@ public final class DescribeOffsets {
       case OffsetsRequest.OfGroup(Optional<String> cluster, String group, Optional<String> topic) ->
           topic.isPresent()
               ? directory
-                  .topic(cluster, topic.get())
+                  .topicIn(cluster, topic.get(), Optional.of(group))
                   .then(found -> describe(found.cluster(), group, Optional.of(found.topic())))
               : directory.cluster(cluster).then(found -> describe(found, group, Optional.empty()));
     };
@@ -144,7 +144,7 @@ public final class DescribeOffsets {
         : Answer.ok(seen.get());
   }
 
-  /** Returns the progress in those of the partitions whose topics the permit covers. */
+  /** Returns the progress in those of the partitions that the permit covers in the group. */
   public static Answer<OffsetsResult> progress(
       ServingCluster cluster, GroupPositions seen, Permit permit) {
     LogBounds bounds = new LeaderBounds(cluster);
@@ -152,7 +152,8 @@ public final class DescribeOffsets {
     for (Map.Entry<TopicPartition, OptionalLong> entry : seen.positions().entrySet()) {
       TopicPartition partition = entry.getKey();
       Optional<Topic> topic = cluster.view().topic(partition.topicId());
-      if (topic.isEmpty() || !permit.coversTopic(cluster.name(), topic.get().name())) {
+      if (topic.isEmpty()
+          || !permit.coversTopicIn(cluster.name(), topic.get().name(), seen.group().name())) {
         continue;
       }
       Optional<Extent> extent = extent(cluster, partition);

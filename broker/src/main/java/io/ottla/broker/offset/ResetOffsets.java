@@ -51,7 +51,7 @@ final class ResetOffsets {
           "there is no group %s: its consumer is not there".formatted(request.group()));
     }
     return directory
-        .topic(request.cluster(), request.topic())
+        .topicIn(request.cluster(), request.topic(), Optional.of(request.group()))
         .then(
             found ->
                 LeaderWait.in(found.cluster(), () -> targets(found, request))

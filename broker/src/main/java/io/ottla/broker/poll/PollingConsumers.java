@@ -8,7 +8,6 @@ import io.ottla.broker.coordinate.Consumers.Found;
 import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.fetch.StartOffsets;
 import io.ottla.broker.serve.TopicDirectory;
-import io.ottla.broker.serve.TopicDirectory.TopicRef;
 import io.ottla.groups.GroupRequest;
 import io.ottla.groups.cursor.Cursor;
 import io.ottla.groups.state.Subscription;
@@ -87,7 +86,7 @@ public final class PollingConsumers {
     }
     return request.topic().isEmpty()
         ? Answer.ok(found)
-        : Consumers.topic(found.cluster(), request.topic().get()).then(_ -> Answer.ok(found));
+        : found.topic(request.topic().get()).then(_ -> Answer.ok(found));
   }
 
   private <T> Answer<T> subscribe(PollRequest request, Function<Polling, Answer<T>> use) {
@@ -99,8 +98,7 @@ public final class PollingConsumers {
       return Answer.refused(refusal.get());
     }
     return directory
-        .topic(request.cluster(), request.topic().get())
-        .then(topic -> permitted(topic, request.group()))
+        .topicIn(request.cluster(), request.topic().get(), request.group())
         .then(
             topic ->
                 ConsumerRegistration.register(topic.cluster(), request.group(), directory.permit()))
@@ -112,14 +110,6 @@ public final class PollingConsumers {
               }
               return answer;
             });
-  }
-
-  private Answer<TopicRef> permitted(TopicRef topic, Optional<String> group) {
-    return directory
-        .permit()
-        .refusalOfTopic(topic.cluster().name(), topic.topic().name(), group)
-        .<Answer<TopicRef>>map(Answer::refused)
-        .orElseGet(() -> Answer.ok(topic));
   }
 
   private static Polling polling(Found found, PollRequest request, Optional<Cursor> cursor) {

@@ -5,6 +5,8 @@ import io.ottla.access.right.Rights;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.groups.state.Group;
+import io.ottla.groups.state.Member;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -27,7 +29,7 @@ public record Permit(Rights rights, Action action) {
     return rights.allow(action, Optional.of(cluster), Optional.empty(), Optional.empty());
   }
 
-  /** Returns whether the action is allowed on this topic. */
+  /** Returns whether the action is allowed on this topic, where no group is concerned. */
   public boolean coversTopic(String cluster, String topic) {
     return rights.allow(action, Optional.of(cluster), Optional.of(topic), Optional.empty());
   }
@@ -38,6 +40,19 @@ public record Permit(Rights rights, Action action) {
    */
   public boolean coversGroup(String cluster, String group) {
     return rights.allow(action, Optional.of(cluster), Optional.empty(), named(group));
+  }
+
+  /**
+   * Returns whether the action is allowed on this topic in this group. One grant has to cover both:
+   * {@link #coversTopic} and {@link #coversGroup} together do not say the same.
+   */
+  public boolean coversTopicIn(String cluster, String topic, String group) {
+    return rights.allow(action, Optional.of(cluster), Optional.of(topic), named(group));
+  }
+
+  /** Returns a member of the group without the topics that this permit does not cover there. */
+  public Member shown(String cluster, String group, Member member) {
+    return member.withOnly(topic -> coversTopicIn(cluster, topic, group));
   }
 
   /** Returns a refusal if the action is not allowed on anything in this cluster. */
@@ -69,6 +84,13 @@ public record Permit(Rights rights, Action action) {
             + cluster
             + named.map(name -> " in group " + Refusal.repeated(name)).orElse("");
     return Optional.of(forbidden(place).inField("topic"));
+  }
+
+  /** Returns a refusal if the action is not allowed on one of these topics in this group. */
+  public Optional<Refusal> refusalOfTopics(String cluster, List<String> topics, String group) {
+    return topics.stream()
+        .flatMap(topic -> refusalOfTopic(cluster, topic, Optional.of(group)).stream())
+        .findFirst();
   }
 
   private static Optional<String> named(String group) {

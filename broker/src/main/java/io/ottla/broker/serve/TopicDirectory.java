@@ -37,6 +37,21 @@ public interface TopicDirectory {
     return Permit.UNLIMITED;
   }
 
+  /**
+   * Finds a topic like {@link #topic}, if the caller may use it in this consumer group.
+   *
+   * @param group empty for a consumer that names none
+   */
+  default Answer<TopicRef> topicIn(Optional<String> cluster, String topic, Optional<String> group) {
+    return topic(cluster, topic)
+        .then(
+            found ->
+                permit()
+                    .refusalOfTopic(found.cluster().name(), topic, group)
+                    .<Answer<TopicRef>>map(Answer::refused)
+                    .orElseGet(() -> Answer.ok(found)));
+  }
+
   /** Returns whether this cluster is still served and not deleted. */
   default boolean serves(ServingCluster cluster) {
     return clusters().stream().anyMatch(one -> one.id().equals(cluster.id()));

@@ -3,6 +3,7 @@ package io.ottla.groups.state;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * One member of a group, as in its record. Immutable.
@@ -56,5 +57,13 @@ public record Member(
 
   public Member withOwned(SortedMap<TopicPartition, Ownership> nowOwned) {
     return new Member(id, protocol, subscription, active, sinceMs, nowOwned, metadata, other);
+  }
+
+  /** Returns the member without its subscriptions and partitions of all other topics. */
+  public Member withOnly(Predicate<String> topics) {
+    SortedMap<TopicPartition, Ownership> kept = new TreeMap<>(owned);
+    kept.values().removeIf(ownership -> !topics.test(ownership.topic()));
+    return withOwned(kept)
+        .withSubscription(subscription.to(subscription.topics().stream().filter(topics).toList()));
   }
 }

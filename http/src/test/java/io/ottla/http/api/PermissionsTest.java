@@ -77,6 +77,7 @@ class PermissionsTest {
       GET /events?consumer_id=1 | or
       POST /offset {"consumer_id":1} | or
       POST /offset {"group":"billing","topic":"orders","to":"earliest"} | or
+      POST /offset {"group":"else","topic":"orders","to":"earliest"} | o
       GET /offset?consumer_id=1 | odr
       GET /offset?group=billing&topic=orders | odr
       POST /consumer {"topics":["orders"],"group":"billing"} | or
@@ -212,6 +213,55 @@ class PermissionsTest {
     assertThat(send("s", "GET /group").body()).doesNotContain("billing");
     assertThat(send("r", "GET /consumer").body()).contains("billing");
     assertThat(send("s", "GET /consumer").body()).doesNotContain("billing");
+  }
+
+  /** The caller may read orders, and may use the group shop, but may not do both together. */
+  @Test
+  void twoGrantsAreNotPutTogether() throws Exception {
+    create("two", Rights.parse("consume:orders@billing consume:other@shop"));
+    String theirs = consumerId("a", "{\"topics\":[\"orders\"],\"group\":\"shop\"}");
+    String own = consumerId("two", "{\"topics\":[\"other\"],\"group\":\"shop\"}");
+    String offsets = "\"offsets\":[{\"topic\":\"orders\",\"partition\":0,\"offset\":0}]";
+    List<String> allowed = new ArrayList<>();
+    for (String line :
+        List.of(
+            "POST /offset {\"group\":\"shop\",\"topic\":\"orders\",\"to\":\"latest\"}",
+            "POST /offset {\"consumer_id\":" + theirs + "}",
+            "POST /offset {\"consumer_id\":" + theirs + "," + offsets + "}",
+            "POST /offset {\"consumer_id\":" + own + "," + offsets + "}",
+            "POST /consumer/" + theirs + "/seek {\"to\":\"latest\"}",
+            "POST /consumer/" + theirs + "/heartbeat",
+            "GET /consumer/" + theirs,
+            "GET /offset?group=shop&topic=orders",
+            "GET /events?wait_ms=0&topic=orders&consumer_id=" + own,
+            "GET /events?wait_ms=0&topic=other&consumer_id=" + theirs,
+            "DELETE /consumer/" + theirs)) {
+      if (status("two", line) != 403) {
+        allowed.add(line);
+      }
+    }
+    for (String line :
+        List.of(
+            "GET /offset?group=shop",
+            "GET /group/shop",
+            "GET /consumer?group=shop",
+            "GET /consumer/" + own)) {
+      HttpResponse<String> shown = send("two", line);
+      if (shown.statusCode() != 200 || shown.body().contains("orders")) {
+        allowed.add(line + ": " + shown.body());
+      }
+    }
+
+    assertThat(allowed).isEmpty();
+    assertThat(send("two", "GET /group?view=summary").body()).contains("\"topics\":[\"other\"]");
+    assertThat(status("two", "DELETE /consumer/" + own)).isEqualTo(204);
+    assertThat(status("a", "DELETE /consumer/" + theirs)).isEqualTo(204);
+    assertThat(status("a", "DELETE /group/shop")).isEqualTo(204);
+  }
+
+  private static String consumerId(String caller, String settings) throws Exception {
+    String made = send(caller, "POST /consumer " + settings).body();
+    return made.replaceFirst("(?s).*\"consumer_id\":(\\d+).*", "$1");
   }
 
   @Test

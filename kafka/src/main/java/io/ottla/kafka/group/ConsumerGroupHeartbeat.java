@@ -1,5 +1,7 @@
 package io.ottla.kafka.group;
 
+import io.ottla.broker.answer.Answer;
+import io.ottla.broker.answer.Refusal;
 import io.ottla.groups.ConsumerCoordinator;
 import io.ottla.groups.ConsumerMetadata;
 import io.ottla.groups.ConsumerPlace;
@@ -68,6 +70,9 @@ final class ConsumerGroupHeartbeat implements Handler<ConsumerGroupHeartbeatRequ
             Optional.ofNullable(asked.topicPartitions()).map(ConsumerGroupHeartbeat::owned));
     var answer =
         call.client().useCases().groupMembership().heartbeat(call.seat().cluster(), request);
+    if (answer instanceof Answer.Refused<?>(Refusal refusal) && refusal.isInField("topic")) {
+      return refused(Errors.TOPIC_AUTHORIZATION_FAILED, refusal.detail());
+    }
     Optional<ConsumerPlace> place = GroupErrors.value(answer);
     if (place.isEmpty()) {
       Errors error = GroupErrors.of(answer);

@@ -2,6 +2,7 @@ package io.ottla.kafka.group;
 
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
+import io.ottla.broker.membership.GroupOffsets;
 import io.ottla.groups.classic.ClassicRequest.NamedPartition;
 import io.ottla.groups.state.CommittedOffset;
 import io.ottla.kafka.request.Call;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
@@ -71,13 +73,16 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
     }
     TopicNames names =
         new TopicNames(call.seat().cluster(), call.version() >= OffsetCommit.TOPIC_IDS);
-    var offsets = call.client().useCases().groupOffsets().fetch(names.cluster(), group.groupId());
-    return switch (offsets) {
+    GroupOffsets offsets = call.client().useCases().groupOffsets();
+    Predicate<String> isShown = topic -> offsets.shows(names.cluster(), group.groupId(), topic);
+    return switch (offsets.fetch(names.cluster(), group.groupId())) {
       case Answer.Refused<SortedMap<NamedPartition, CommittedOffset>>(Refusal refusal) ->
           answer.setErrorCode(GroupErrors.of(refusal.code()).code());
       case Answer.Ok<SortedMap<NamedPartition, CommittedOffset>>(var known) ->
           answer.setTopics(
-              group.topics() == null ? all(known, names) : some(group.topics(), known, names));
+              group.topics() == null
+                  ? all(known, names)
+                  : some(group.topics(), known, names, isShown));
     };
   }
 
@@ -97,13 +102,15 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
   private static List<OffsetFetchResponseTopics> some(
       List<OffsetFetchRequestTopics> wanted,
       SortedMap<NamedPartition, CommittedOffset> known,
-      TopicNames names) {
+      TopicNames names,
+      Predicate<String> isShown) {
     return wanted.stream()
         .map(
             topic -> {
               String name = names.name(topic.name(), topic.topicId());
               boolean isUnknown = names.byId() && name.equals(TopicNames.UNKNOWN);
-              Errors error = isUnknown ? Errors.UNKNOWN_TOPIC_ID : Errors.NONE;
+              Errors ofKnown = isShown.test(name) ? Errors.NONE : Errors.TOPIC_AUTHORIZATION_FAILED;
+              Errors error = isUnknown ? Errors.UNKNOWN_TOPIC_ID : ofKnown;
               return topic(
                   topic.name(),
                   topic.topicId(),

@@ -19,9 +19,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.ConsumerProtocolSubscription;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
@@ -41,6 +43,7 @@ import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
@@ -50,6 +53,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -306,6 +310,10 @@ class ApiRightsTest {
 
   /** Sends a request after the client has shown who it is. Returns the error of its answer. */
   private static Errors error(Row row, String rights) {
+    return AnswerErrors.first(answer(row, rights));
+  }
+
+  private static ApiMessage answer(Row row, String rights) {
     MemoryWire wire =
         new MemoryWire(
             request(
@@ -326,7 +334,7 @@ class ApiRightsTest {
         answers.position() + 8 + row.key().responseHeaderVersion((short) row.version()));
     ApiMessage answer = row.key().messageType.newResponse();
     answer.read(new ByteBufferAccessor(answers), (short) row.version());
-    return AnswerErrors.first(answer);
+    return answer;
   }
 
   @Test
@@ -343,6 +351,80 @@ class ApiRightsTest {
       }
     }
     assertThat(wrong).isEmpty();
+  }
+
+  /** The caller may read the topic, and may use the group, but may not do both together. */
+  @Test
+  void twoGrantsAreNotPutTogether() {
+    String two = "consume:orders@billing-* consume:other@shop-*";
+    var partition = new OffsetCommitRequestData.OffsetCommitRequestPartition();
+    var topic = new OffsetCommitRequestData.OffsetCommitRequestTopic().setName(TOPIC);
+    topic.partitions().add(partition.setCommittedOffset(5));
+    var commit = new OffsetCommitRequestData().setGroupId("shop-1").setTopics(List.of(topic));
+    assertThat(error(Row.ofGroup(ApiKeys.OFFSET_COMMIT, 8, commit), "operator"))
+        .isEqualTo(Errors.NONE);
+    partition.setCommittedOffset(1);
+    var forgotten = new OffsetDeleteRequestData.OffsetDeleteRequestTopic().setName(TOPIC);
+    forgotten.partitions().add(new OffsetDeleteRequestData.OffsetDeleteRequestPartition());
+    var delete = new OffsetDeleteRequestData().setGroupId("shop-1");
+    delete.topics().add(forgotten);
+
+    List<Errors> errors =
+        Stream.of(
+                Row.ofGroup(ApiKeys.OFFSET_COMMIT, 8, commit),
+                Row.ofGroup(ApiKeys.OFFSET_DELETE, 0, delete),
+                Row.ofGroup(ApiKeys.CONSUMER_GROUP_HEARTBEAT, 1, joining("shop-2", TOPIC)),
+                Row.ofGroup(ApiKeys.JOIN_GROUP, 9, classicJoining("shop-3", TOPIC)))
+            .map(row -> error(row, two))
+            .toList();
+
+    assertThat(errors)
+        .containsExactly(
+            Errors.TOPIC_AUTHORIZATION_FAILED,
+            Errors.TOPIC_AUTHORIZATION_FAILED,
+            Errors.TOPIC_AUTHORIZATION_FAILED,
+            Errors.GROUP_AUTHORIZATION_FAILED);
+    assertThat(committed("shop-1", two).committedOffset()).isEqualTo(-1);
+    assertThat(committed("shop-1", two).errorCode())
+        .isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED.code());
+    assertThat(committed("shop-1", "operator").committedOffset()).isEqualTo(5);
+  }
+
+  private static ConsumerGroupHeartbeatRequestData joining(String group, String... topics) {
+    return new ConsumerGroupHeartbeatRequestData()
+        .setGroupId(group)
+        .setMemberId("m")
+        .setRebalanceTimeoutMs(10_000)
+        .setSubscribedTopicNames(List.of(topics))
+        .setTopicPartitions(List.of());
+  }
+
+  private static JoinGroupRequestData classicJoining(String group, String topic) {
+    var subscription = new ConsumerProtocolSubscription().setTopics(List.of(topic));
+    var protocols = new JoinGroupRequestData.JoinGroupRequestProtocolCollection();
+    protocols.add(
+        new JoinGroupRequestData.JoinGroupRequestProtocol()
+            .setName("range")
+            .setMetadata(MessageUtil.toVersionPrefixedBytes((short) 0, subscription)));
+    return new JoinGroupRequestData()
+        .setGroupId(group)
+        .setProtocolType("consumer")
+        .setSessionTimeoutMs(10_000)
+        .setRebalanceTimeoutMs(10_000)
+        .setProtocols(protocols);
+  }
+
+  /** Returns the group's commit in the topic's first partition. */
+  private static OffsetFetchResponseData.OffsetFetchResponsePartition committed(
+      String group, String rights) {
+    var topic = new OffsetFetchRequestData.OffsetFetchRequestTopic().setName(TOPIC);
+    var fetch =
+        new OffsetFetchRequestData()
+            .setGroupId(group)
+            .setTopics(List.of(topic.setPartitionIndexes(List.of(0))));
+    var answer =
+        (OffsetFetchResponseData) answer(Row.ofGroup(ApiKeys.OFFSET_FETCH, 7, fetch), rights);
+    return answer.topics().getFirst().partitions().getFirst();
   }
 
   @Test
