@@ -21,7 +21,7 @@ import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Answers Fetch. Every answer is whole: there are no sessions in which a client names only what has
- * changed.
+ * changed. The epochs 0 and -1 ask for a whole answer, whatever session is named (KIP-227).
  */
 final class Fetch implements Handler<FetchRequestData> {
   /** The first version that names topics by their ids. */
@@ -36,7 +36,7 @@ final class Fetch implements Handler<FetchRequestData> {
   @Override
   public Reply handle(Call<FetchRequestData> call) throws InterruptedException {
     FetchRequestData request = call.body();
-    if (request.sessionId() != 0) {
+    if (request.sessionId() != 0 && request.sessionEpoch() > 0) {
       return new Reply.Ready(
           new FetchResponseData().setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code()));
     }

@@ -244,10 +244,8 @@ final class KafkaConnection {
     try {
       RequestInput input = new RequestInput(request.frame);
       clientId = head.readClientId(api.key(), input);
+      // Bytes behind the last field are ignored, as by Kafka. librdkafka sends such bytes.
       body.read(input, head.version());
-      if (input.remaining() > 0) {
-        throw new IllegalArgumentException(input.remaining() + " bytes are left");
-      }
     } catch (UncheckedIOException e) {
       throw e.getCause();
     } catch (RuntimeException e) { // each parser has its own exceptions

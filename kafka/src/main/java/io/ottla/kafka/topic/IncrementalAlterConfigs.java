@@ -61,6 +61,10 @@ final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRe
       if (!names.add(setting.name())) {
         return Administration.twice();
       }
+      if (setting.configOperation() == DELETE
+          && TopicSettings.find(setting.name()) instanceof Answer.Refused) {
+        continue; // no topic has it. MirrorMaker deletes all that its source has not chosen
+      }
       config =
           config.then(
               before ->

@@ -173,12 +173,33 @@ class FetchTest {
 
   @Test
   void thereAreNoSessions() throws Exception {
-    FetchRequestData request = new FetchRequestData().setSessionId(7);
+    FetchRequestData request = new FetchRequestData().setSessionId(7).setSessionEpoch(3);
 
     FetchResponseData answer =
         ServedTopics.body(fetch.handle(topics.call(NEWEST, request, 1)), FetchResponseData.class);
 
     assertThat(Errors.forCode(answer.errorCode())).isEqualTo(Errors.FETCH_SESSION_ID_NOT_FOUND);
+  }
+
+  /** kafka-go writes -1 for the session that it does not have. */
+  @Test
+  void theEpochsThatBeginAndEndASessionAskForEverythingWhateverItsId() throws Exception {
+    Topic topic = topics.createTopic("sessionless", 1);
+    topics.append("sessionless", 0, 10, 1);
+
+    for (int id : new int[] {0, -1, 5}) {
+      for (int epoch : new int[] {-1, 0}) {
+        FetchRequestData request = request(0, 0, topic, partition(0, 0));
+        request.setSessionId(id).setSessionEpoch(epoch);
+
+        FetchResponseData answer = read(11, ask(11, request, topic));
+
+        assertThat(answer.errorCode()).as("session %d, epoch %d", id, epoch).isZero();
+        assertThat(answer.sessionId()).isZero();
+        assertThat(offsets(answer.responses().getFirst().partitions().getFirst()))
+            .containsExactly(0L);
+      }
+    }
   }
 
   @Test

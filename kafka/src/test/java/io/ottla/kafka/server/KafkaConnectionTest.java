@@ -47,6 +47,20 @@ class KafkaConnectionTest {
     }
   }
 
+  /** librdkafka leaves three bytes behind its request for all topics, since its version 2.1. */
+  @Test
+  void bytesBehindTheLastFieldAreIgnoredAsKafkaDoes() {
+    try (TestService service = new TestService(TestService.everything())) {
+      ByteBuffer allTopics = ByteBuffer.allocate(22).putInt(18).putShort(ApiKeys.METADATA.id);
+      allTopics.putShort((short) 13).putInt(1).putShort((short) -1); // all other bytes are 0
+
+      byte[] answers =
+          service.answerTo(allTopics.array(), messages.request(ApiKeys.API_VERSIONS, (short) 0, 2));
+
+      assertThat(correlationIds(answers)).containsExactly(1, 2);
+    }
+  }
+
   @Test
   void largeRequestsGiveTheirMemoryBack() {
     try (TestService service = new TestService(TestService.everything())) {

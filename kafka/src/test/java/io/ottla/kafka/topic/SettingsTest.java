@@ -232,6 +232,34 @@ class SettingsTest {
     }
   }
 
+  /** MirrorMaker deletes each setting that its source has not chosen, also those of a newer Kafka. */
+  @Test
+  void anUnknownSettingIsDeletedAlreadyAndCannotBeSet() {
+    createTopic("mirrored");
+
+    Errors error =
+        change("mirrored", false, DELETE, "no.such.setting", null, SET, "retention.ms", "3600000");
+
+    assertThat(error).isEqualTo(Errors.NONE);
+    assertThat(config("mirrored").retentionHours()).isEqualTo(1);
+    assertThat(change("mirrored", false, SET, "no.such.setting", "1"))
+        .isEqualTo(Errors.INVALID_CONFIG);
+  }
+
+  @Test
+  void settingsOfOtherStoragesAreTakenOnCreation() {
+    createTopic(
+        "exported",
+        "local.retention.ms=1000",
+        "local.retention.bytes=-2",
+        "remote.log.copy.disable=false",
+        "remote.log.delete.on.disable=false",
+        "leader.replication.throttled.replicas=0:1",
+        "follower.replication.throttled.replicas=");
+
+    assertThat(config("exported")).isEqualTo(TopicConfig.withRetention(168));
+  }
+
   @Test
   void aTopicBecomesCompactedAndGetsOtherSegments() {
     createTopic("state");
