@@ -1,9 +1,11 @@
 package io.ottla.access.scram;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.security.MessageDigest;
 import java.security.SecureRandom;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -18,6 +20,10 @@ import java.util.regex.Pattern;
  * Who has a verifier cannot compute the secret. But who has it and also reads an exchange without
  * TLS can compute enough to pass for the caller.
  *
+ * <p>The salt follows from the caller's name. Anybody is told the salt of a name, so it must be the
+ * same whether or not the name exists, on each node and after each start. Secrets are random, and
+ * need no random salt.
+ *
  * @param iterations the steps that each guess of the secret takes
  */
 public record ScramVerifier(
@@ -31,9 +37,8 @@ public record ScramVerifier(
       Pattern.compile("(SCRAM-[A-Z0-9-]+)\\$(\\d{4,7}):" + PART + "\\$" + PART + ":" + PART);
 
   /** Returns a new verifier of a secret, which has many random bits and only ASCII letters. */
-  public static ScramVerifier of(ScramMechanism mechanism, String secret) {
-    byte[] salt = new byte[SALT_BYTES];
-    new SecureRandom().nextBytes(salt);
+  public static ScramVerifier of(ScramMechanism mechanism, String name, String secret) {
+    byte[] salt = saltOf(mechanism, name);
     byte[] salted = mechanism.salted(secret, salt, FEWEST_ITERATIONS);
     byte[] clientKey = mechanism.hmac(salted, "Client Key".getBytes(US_ASCII));
     byte[] serverKey = mechanism.hmac(salted, "Server Key".getBytes(US_ASCII));
@@ -43,6 +48,19 @@ public record ScramVerifier(
         encode(salt),
         encode(mechanism.hash(clientKey)),
         encode(serverKey));
+  }
+
+  /** Returns a verifier that looks like that of a name, and for which nobody has a proof. */
+  public static ScramVerifier madeUp(ScramMechanism mechanism, String name) {
+    byte[] random = new byte[SALT_BYTES];
+    new SecureRandom().nextBytes(random);
+    String key = encode(mechanism.hash(mechanism.hash(random)));
+    return new ScramVerifier(
+        mechanism, FEWEST_ITERATIONS, encode(saltOf(mechanism, name)), key, key);
+  }
+
+  private static byte[] saltOf(ScramMechanism mechanism, String name) {
+    return Arrays.copyOf(mechanism.hash(name.getBytes(UTF_8)), SALT_BYTES);
   }
 
   /** Reads the text of a verifier. Throws an {@link IllegalArgumentException} if it is none. */

@@ -88,7 +88,7 @@ public final class Tokens {
             name,
             HexFormat.of().formatHex(secret.hash()),
             Arrays.stream(ScramMechanism.values())
-                .map(mechanism -> ScramVerifier.of(mechanism, secret.reveal()))
+                .map(mechanism -> ScramVerifier.of(mechanism, name, secret.reveal()))
                 .toList(),
             rights,
             limits,

@@ -4,21 +4,24 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.access.caller.Authenticator.Claimed;
 import io.ottla.access.caller.Entrance;
+import io.ottla.access.caller.Principal;
 import io.ottla.access.scram.ScramExchange;
 import io.ottla.access.scram.ScramMechanism;
+import io.ottla.access.scram.ScramVerifier;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The mechanism by which a client proves that it knows a token, and does not send it. The user's
- * name is the name of the token.
+ * name is the name of the token. A wrong name gets the same answers as a wrong password, so that
+ * names cannot be tried out.
  */
 final class ScramToken implements Mechanism {
   private final Entrance entrance;
   private final ScramMechanism mechanism;
   private @Nullable Begun begun;
 
-  private record Begun(ScramExchange exchange, Claimed claimed) {}
+  private record Begun(ScramExchange exchange, Optional<Principal> caller) {}
 
   ScramToken(Entrance entrance, ScramMechanism mechanism) {
     this.entrance = entrance;
@@ -33,27 +36,22 @@ final class ScramToken implements Mechanism {
 
   private Step begin(String message) {
     Optional<String> name = ScramExchange.name(message);
-    Optional<Claimed> claimed = name.flatMap(known -> entrance.claimed(known, mechanism));
-    if (claimed.isEmpty()) {
-      return new Step.Refused("There is no token with this user name that counts.");
+    if (name.isEmpty()) {
+      return new Step.Refused("The client's first message is not one of SCRAM.");
     }
-    if (claimed.get().verifier().isEmpty()) {
-      return new Step.Refused(
-          "The token "
-              + claimed.get().caller().name()
-              + " was made by an older server, which did not prepare it for "
-              + mechanism.text()
-              + ": make another token, or use PLAIN over TLS.");
-    }
-    begun = new Begun(ScramExchange.begin(message, claimed.get().verifier().get()), claimed.get());
+    Optional<Claimed> claimed = entrance.claimed(name.get(), mechanism);
+    ScramVerifier verifier =
+        claimed.flatMap(Claimed::verifier).orElse(ScramVerifier.madeUp(mechanism, name.get()));
+    begun = new Begun(ScramExchange.begin(message, verifier), claimed.map(Claimed::caller));
     return new Step.Next(begun.exchange().answer().getBytes(UTF_8));
   }
 
   private static Step finish(Begun begun, String message) {
-    return begun
-        .exchange()
-        .finish(message)
-        .<Step>map(answer -> new Step.Known(begun.claimed().caller(), answer.getBytes(UTF_8)))
-        .orElseGet(() -> new Step.Refused("The password is not the token with this name."));
+    Optional<String> answer = begun.exchange().finish(message);
+    return answer.isPresent() && begun.caller().isPresent()
+        ? new Step.Known(begun.caller().get(), answer.get().getBytes(UTF_8))
+        : new Step.Refused(
+            "The password is not a valid token with this user name. A token that was made without"
+                + " SCRAM needs PLAIN over TLS.");
   }
 }

@@ -1,7 +1,9 @@
 package io.ottla.kafka.server;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.ottla.access.caller.ClientCertificates;
 import io.ottla.access.caller.Entrance;
@@ -16,7 +18,9 @@ import io.ottla.access.token.Tokens;
 import io.ottla.disk.SystemDisk;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.sasl.SaslSession;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,6 +44,8 @@ import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.security.auth.AuthenticateCallbackHandler;
 import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
@@ -275,6 +281,31 @@ class SecuredClientsTest {
     assertThatThrownBy(() -> askedBy(sasl("SCRAM-SHA-256", "right", "wrong")))
         .cause()
         .isInstanceOf(SaslAuthenticationException.class);
+  }
+
+  @Test
+  void scramDoesNotTellWhichNamesExist() throws Exception {
+    String before = saltOf("later");
+    Throwable ofNobody = catchThrowable(() -> askedBy(sasl("SCRAM-SHA-256", "later", "wrong")));
+
+    token("later");
+    Throwable ofToken = catchThrowable(() -> askedBy(sasl("SCRAM-SHA-256", "later", "wrong")));
+
+    assertThat(ofNobody)
+        .cause()
+        .isInstanceOf(SaslAuthenticationException.class)
+        .hasMessage(ofToken.getCause().getMessage());
+    assertThat(before).startsWith("s=").isEqualTo(saltOf("later")).isNotEqualTo(saltOf("other"));
+  }
+
+  /** Returns what the first answer of SCRAM has behind its nonce: the salt and the iterations. */
+  private static String saltOf(String name) throws InterruptedException {
+    var session =
+        new SaslSession(Entrance.guardedBy(List.of(watch)), InetAddress.getLoopbackAddress());
+    session.handshake(new SaslHandshakeRequestData().setMechanism("SCRAM-SHA-256"));
+    byte[] first = ("n,,n=" + name + ",r=nonce").getBytes(UTF_8);
+    var answer = session.authenticate(new SaslAuthenticateRequestData().setAuthBytes(first));
+    return new String(answer.authBytes(), UTF_8).replaceFirst("r=[^,]*,", "");
   }
 
   @Test
