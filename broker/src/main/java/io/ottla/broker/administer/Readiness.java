@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Checks that every cluster is served and that each of its groups has a leader that appends.
- * Thread-safe.
+ * Checks that every cluster is served, also to Kafka's clients, and that each of its groups has a
+ * leader that appends. Thread-safe.
  */
 public final class Readiness {
   private final Deployment deployment;
@@ -47,7 +47,10 @@ public final class Readiness {
           : List.of("no node leads the deployment, as far as this one knows");
     }
     List<String> reasons = damaged();
-    deployment.all().forEach(cluster -> reasons.addAll(cluster.reasonsNotReady()));
+    for (Cluster cluster : deployment.all()) {
+      reasons.addAll(cluster.reasonsNotReady());
+      reasonOfPorts(cluster).ifPresent(reasons::add);
+    }
     return reasons;
   }
 
@@ -119,6 +122,14 @@ public final class Readiness {
             "cluster %s: this node catches up: groups=%s".formatted(cluster.name(), groups));
       }
     }
+    reasonOfPorts(cluster).ifPresent(reasons::add);
     return reasons;
+  }
+
+  private static Optional<String> reasonOfPorts(Cluster cluster) {
+    return cluster.places().ports().areOpening(cluster.places().runningHere())
+        ? Optional.of(
+            "cluster " + cluster.name() + ": the ports for Kafka's clients are not open yet")
+        : Optional.empty();
   }
 }

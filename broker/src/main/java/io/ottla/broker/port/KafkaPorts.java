@@ -137,6 +137,16 @@ public final class KafkaPorts {
     }
   }
 
+  /**
+   * Returns whether one of these brokers still waits for its first port. It does not if ports could
+   * not be opened, as the server then goes on without them.
+   */
+  public boolean areOpening(List<Integer> running) {
+    return troubles.isEmpty()
+        && running.stream()
+            .anyMatch(broker -> wanted(broker).isPresent() && !former.containsKey(broker));
+  }
+
   private boolean isSettled(int broker) {
     return wanted(broker).isPresent() == open.containsKey(broker) || troubles.containsKey(broker);
   }

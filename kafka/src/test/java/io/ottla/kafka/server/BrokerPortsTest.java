@@ -55,6 +55,11 @@ class BrokerPortsTest {
   }
 
   private void open() throws IOException {
+    openWithoutPorts();
+    ports = BrokerPorts.start(deployment, server::listen);
+  }
+
+  private void openWithoutPorts() throws IOException {
     deployment =
         Deployment.open(
             new Deployment.Config(
@@ -75,7 +80,6 @@ class BrokerPortsTest {
                 DiskReserve.usual()));
     useCases = UseCases.of(deployment, InstantSource.system());
     server = KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1:1"), useCases);
-    ports = BrokerPorts.start(deployment, server::listen);
   }
 
   private void close() throws IOException {
@@ -155,6 +159,7 @@ class BrokerPortsTest {
 
     assertThat(first.kafka()).contains("port " + usual.getLocalPort() + " is in use");
     assertThat(open(first)).isEmpty();
+    await().until(() -> useCases.readiness().reasonsNotReady().isEmpty()); // HTTP is served
 
     usual.close();
     await().until(() -> !open(described("c1")).isEmpty());
@@ -172,6 +177,24 @@ class BrokerPortsTest {
 
     assertThat(open(described("c1"))).containsExactly(usual.getLocalPort());
     assertThat(described("c2").kafka()).isEmpty();
+  }
+
+  @Test
+  void aServerIsNotReadyBeforeItsPortsAreOpen() throws IOException {
+    value(create("c1", 1, OptionalInt.of(KafkaPorts.ANY)));
+    close();
+    openWithoutPorts();
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> deployment.all().getFirst().reasonsNotReady().isEmpty());
+
+    String reason = "cluster c1: the ports for Kafka's clients are not open yet";
+    assertThat(useCases.readiness().reasonsNotReady()).contains(reason);
+    assertThat(useCases.readiness().reasonsNodeNotReady()).contains(reason);
+
+    ports = BrokerPorts.start(deployment, server::listen);
+    assertThat(useCases.readiness().reasonsNotReady()).doesNotContain(reason);
+    assertThat(useCases.readiness().reasonsNodeNotReady()).doesNotContain(reason);
   }
 
   @Test
