@@ -2,6 +2,7 @@ package io.ottla.broker.administer;
 
 import io.ottla.broker.host.BrokerState;
 import io.ottla.broker.identity.SetAsideDirectory;
+import io.ottla.broker.space.SpaceWatch;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -38,6 +39,7 @@ public record ClusterDescription(
    * @param directory the directory, relative to the data directory
    * @param reason the reason why the broker has failed or cannot start, or the resource that it
    *     waits for
+   * @param space the space on the broker's disk; empty if this process does not know it
    */
   public record BrokerDescription(
       int id,
@@ -46,5 +48,6 @@ public record ClusterDescription(
       OptionalInt kafkaPort,
       BrokerState state,
       String directory,
-      Optional<String> reason) {}
+      Optional<String> reason,
+      Optional<SpaceWatch.Reading> space) {}
 }

@@ -83,6 +83,8 @@ public final class ClusterDescriptions {
         cluster.places().endpointOf(broker).port(),
         state,
         ClusterLayout.directory(cluster.identity(), broker.id()),
-        broker.failure().map(BrokerFailure::wireReason));
+        broker.failure().map(BrokerFailure::wireReason),
+        Optional.of(cluster.dataGroups().getFirst().space().of(broker.id()))
+            .filter(space -> space.isKnown() && cluster.places().isHere(broker)));
   }
 }

@@ -39,8 +39,9 @@ public final class SpaceWatch {
   }
 
   /** The latest result for a broker's disk. */
-  public record Reading(Level level, long usableBytes, long reserveBytes) {
-    private static final Reading UNKNOWN = new Reading(Level.ROOM, Long.MAX_VALUE, 0);
+  public record Reading(Level level, long usableBytes, long totalBytes, long reserveBytes) {
+    private static final Reading UNKNOWN =
+        new Reading(Level.ROOM, Long.MAX_VALUE, Long.MAX_VALUE, 0);
 
     /** Returns whether the disk was checked at least once, and has a limit. */
     public boolean isKnown() {
@@ -94,7 +95,7 @@ public final class SpaceWatch {
     if (level != before.level()) {
       say(directory, space, reserveBytes, level);
     }
-    return new Reading(level, space.usableBytes(), reserveBytes);
+    return new Reading(level, space.usableBytes(), space.totalBytes(), reserveBytes);
   }
 
   private static boolean isBelow(DiskSpace space, long boundBytes, boolean wasBelow) {

@@ -135,6 +135,7 @@ class DocumentsTest {
                 OptionalInt.of(9092),
                 BrokerState.RUNNING,
                 "c1/broker-1",
+                Optional.empty(),
                 Optional.empty()),
             new BrokerDescription(
                 2,
@@ -143,7 +144,8 @@ class DocumentsTest {
                 OptionalInt.empty(),
                 BrokerState.FAILED,
                 "c1/broker-2",
-                Optional.of("disk\n\t</b>é"))),
+                Optional.of("disk\n\t</b>é"),
+                Optional.empty())),
         Optional.of("127.0.0.1:9092"),
         CREATED_MS,
         setAside,

@@ -1,7 +1,9 @@
 package io.ottla.kafka.cluster;
 
 import io.ottla.kafka.request.Api;
+import io.ottla.kafka.request.Reply;
 import java.util.List;
+import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /** The rows of the table of APIs by which clients find their way in a cluster. */
@@ -14,6 +16,15 @@ public final class ClusterApis {
         Api.of(ApiKeys.METADATA, 0, 13, Api.SMALL, new Metadata()),
         Api.of(ApiKeys.DESCRIBE_TOPIC_PARTITIONS, 0, 0, Api.SMALL, new DescribeTopicPartitions()),
         Api.of(ApiKeys.DESCRIBE_CLUSTER, 0, 2, Api.SMALL, new DescribeCluster()),
-        Api.of(ApiKeys.FIND_COORDINATOR, 0, 6, Api.SMALL, new FindCoordinator()));
+        Api.of(ApiKeys.FIND_COORDINATOR, 0, 6, Api.SMALL, new FindCoordinator()),
+        Api.of(ApiKeys.LIST_PARTITION_REASSIGNMENTS, 0, 0, Api.SMALL, _ -> noReassignments()),
+        Api.of(ApiKeys.DESCRIBE_ACLS, 1, 3, Api.SMALL, Acls::describe),
+        Api.of(ApiKeys.CREATE_ACLS, 1, 3, Api.SMALL, Acls::create),
+        Api.of(ApiKeys.DELETE_ACLS, 1, 3, Api.SMALL, Acls::delete));
+  }
+
+  /** Answers that no partition is being moved. A partition keeps its replicas for ever. */
+  private static Reply noReassignments() {
+    return new Reply.Ready(new ListPartitionReassignmentsResponseData().setErrorMessage(null));
   }
 }

@@ -18,6 +18,7 @@ final class Operations {
   private static final int DELETE = 1 << 6;
   private static final int ALTER = 1 << 7;
   private static final int DESCRIBE = 1 << 8;
+  private static final int CLUSTER_ACTION = 1 << 9;
   private static final int DESCRIBE_CONFIGS = 1 << 10;
   private static final int ALTER_CONFIGS = 1 << 11;
   private static final int IDEMPOTENT_WRITE = 1 << 12;
@@ -30,7 +31,8 @@ final class Operations {
     Optional<String> any = Optional.empty();
     return bits(rights.allow(Action.DESCRIBE, name, any, any), DESCRIBE | DESCRIBE_CONFIGS)
         | bits(rights.allow(Action.PRODUCE, name, any, any), IDEMPOTENT_WRITE)
-        | bits(rights.allow(Action.OPERATE, name, any, any), CREATE | ALTER | ALTER_CONFIGS);
+        | bits(rights.allow(Action.OPERATE, name, any, any), CREATE | ALTER | ALTER_CONFIGS)
+        | bits(rights.allow(Action.ADMINISTER, name, any, any), CLUSTER_ACTION);
   }
 
   /** Returns what a caller may do with a topic. */

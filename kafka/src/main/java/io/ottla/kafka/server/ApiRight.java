@@ -20,6 +20,9 @@ record ApiRight(Optional<Action> action, Errors refusal) {
     return switch (key) {
       case API_VERSIONS, SASL_HANDSHAKE, SASL_AUTHENTICATE ->
           new ApiRight(Optional.empty(), Errors.NONE);
+      // Their answers are always the same, and tell nothing about the cluster.
+      case DESCRIBE_ACLS, CREATE_ACLS, DELETE_ACLS, LIST_PARTITION_REASSIGNMENTS ->
+          new ApiRight(Optional.empty(), Errors.NONE);
       case METADATA, DESCRIBE_TOPIC_PARTITIONS, LIST_OFFSETS, OFFSET_FOR_LEADER_EPOCH ->
           needs(Action.DESCRIBE, Errors.TOPIC_AUTHORIZATION_FAILED);
       case DESCRIBE_CLUSTER, DESCRIBE_CONFIGS, DESCRIBE_LOG_DIRS ->

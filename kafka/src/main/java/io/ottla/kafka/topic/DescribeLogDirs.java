@@ -35,8 +35,7 @@ final class DescribeLogDirs implements Handler<DescribeLogDirsRequestData> {
                         .then(
                             topics ->
                                 Answer.ok(
-                                    new DescribeLogDirsResult()
-                                        .setLogDir(directory(call, cluster.brokers()))
+                                    directory(call, cluster.brokers())
                                         .setTopics(held(call, topics)))));
     return new Reply.Ready(
         switch (described) {
@@ -48,8 +47,15 @@ final class DescribeLogDirs implements Handler<DescribeLogDirsRequestData> {
         });
   }
 
-  private static String directory(Call<?> call, List<BrokerDescription> brokers) {
-    return brokers.get(call.seat().brokerId() - 1).directory();
+  private static DescribeLogDirsResult directory(Call<?> call, List<BrokerDescription> brokers) {
+    BrokerDescription broker = brokers.get(call.seat().brokerId() - 1);
+    var directory = new DescribeLogDirsResult().setLogDir(broker.directory());
+    broker
+        .space()
+        .ifPresent(
+            space ->
+                directory.setTotalBytes(space.totalBytes()).setUsableBytes(space.usableBytes()));
+    return directory;
   }
 
   private static List<DescribeLogDirsTopic> held(

@@ -232,7 +232,9 @@ class SettingsTest {
     }
   }
 
-  /** MirrorMaker deletes each setting that its source has not chosen, also those of a newer Kafka. */
+  /**
+   * MirrorMaker deletes each setting that its source has not chosen, also those of a newer Kafka.
+   */
   @Test
   void anUnknownSettingIsDeletedAlreadyAndCannotBeSet() {
     createTopic("mirrored");

@@ -1,0 +1,44 @@
+package io.ottla.kafka.cluster;
+
+import io.ottla.kafka.request.Call;
+import io.ottla.kafka.request.Reply;
+import java.util.Collections;
+import org.apache.kafka.common.message.CreateAclsRequestData;
+import org.apache.kafka.common.message.CreateAclsResponseData;
+import org.apache.kafka.common.message.CreateAclsResponseData.AclCreationResult;
+import org.apache.kafka.common.message.DeleteAclsRequestData;
+import org.apache.kafka.common.message.DeleteAclsResponseData;
+import org.apache.kafka.common.message.DeleteAclsResponseData.DeleteAclsFilterResult;
+import org.apache.kafka.common.message.DescribeAclsRequestData;
+import org.apache.kafka.common.message.DescribeAclsResponseData;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Refuses all requests about lists of rights, as a Kafka without an authorizer does. Tools know
+ * this answer and go on. Stateless.
+ */
+final class Acls {
+  private static final short ERROR = Errors.SECURITY_DISABLED.code();
+  private static final String REASON = "Ottla has no ACLs: rights belong to tokens";
+
+  private Acls() {}
+
+  static Reply describe(Call<DescribeAclsRequestData> call) {
+    return new Reply.Ready(
+        new DescribeAclsResponseData().setErrorCode(ERROR).setErrorMessage(REASON));
+  }
+
+  static Reply create(Call<CreateAclsRequestData> call) {
+    var refused = new AclCreationResult().setErrorCode(ERROR).setErrorMessage(REASON);
+    return new Reply.Ready(
+        new CreateAclsResponseData()
+            .setResults(Collections.nCopies(call.body().creations().size(), refused)));
+  }
+
+  static Reply delete(Call<DeleteAclsRequestData> call) {
+    var refused = new DeleteAclsFilterResult().setErrorCode(ERROR).setErrorMessage(REASON);
+    return new Reply.Ready(
+        new DeleteAclsResponseData()
+            .setFilterResults(Collections.nCopies(call.body().filters().size(), refused)));
+  }
+}
