@@ -14,7 +14,8 @@ final class Programs {
   private static final String SETTINGS =
       """
        --allowed-hosts= --allowed-origins= --config= --data-dir= --disk-reserve-mib= --disk-reserve= --host= --insecure=true,false \
-      --join= --kafka-advertised= --kafka-port=off --limits-connections-per-address= --limits-connections= --limits-idle-timeout= \
+      --join= --kafka-advertised= --kafka-auto-create-topics=true,false --kafka-port=off \
+      --limits-connections-per-address= --limits-connections= --limits-idle-timeout= \
       --limits-proxies= --limits-reader-timeout= --limits-request-body= --limits-request-timeout= \
       --limits-streams-per-address= --limits-streams= --limits-topic-partitions= \
       --log-access=off,log --log-audit=off,log --log-format=text,json --log-level=off,error,warn,info,debug,trace --log-levels= --memory= \

@@ -59,11 +59,15 @@ final class KafkaFront implements AutoCloseable {
 
   /** Opens the ports of all brokers that run. Others follow as they start. */
   static KafkaFront start(
-      KafkaServer.Config config, HttpServer http, Deployment deployment, UseCases useCases) {
+      KafkaServer.Config config,
+      HttpServer http,
+      Deployment deployment,
+      UseCases useCases,
+      boolean createsTopics) {
     return new KafkaFront(
         deployment,
         () -> {
-          KafkaServer server = KafkaServer.start(config, useCases);
+          KafkaServer server = KafkaServer.start(config, useCases, createsTopics);
           http.showKafka(() -> KafkaNotes.numbers(server));
           return server;
         });

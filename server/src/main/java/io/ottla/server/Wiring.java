@@ -201,7 +201,13 @@ final class Wiring {
         .daemon()
         .name("codecs")
         .start(() -> LOG.info("codecs: {}", Compression.available()));
-    KafkaFront kafka = KafkaFront.start(kafkaConfig, http, deployment, useCases);
+    KafkaFront kafka =
+        KafkaFront.start(
+            kafkaConfig,
+            http,
+            deployment,
+            useCases,
+            configuration.get(Settings.KAFKA_AUTO_CREATE_TOPICS));
     Wiring wiring = new Wiring(deployment, useCases, http, kafka, protection);
     wiring.shareTokens();
     return wiring;

@@ -11,9 +11,9 @@ public final class ClusterApis {
   private ClusterApis() {}
 
   /** Returns the rows. */
-  public static List<Api<?>> all() {
+  public static List<Api<?>> all(FirstUse firstUse) {
     return List.of(
-        Api.of(ApiKeys.METADATA, 0, 13, Api.SMALL, new Metadata()),
+        Api.of(ApiKeys.METADATA, 0, 13, Api.SMALL, new Metadata(firstUse)),
         Api.of(ApiKeys.DESCRIBE_TOPIC_PARTITIONS, 0, 0, Api.SMALL, new DescribeTopicPartitions()),
         Api.of(ApiKeys.DESCRIBE_CLUSTER, 0, 2, Api.SMALL, new DescribeCluster()),
         Api.of(ApiKeys.FIND_COORDINATOR, 0, 6, Api.SMALL, new FindCoordinator()),

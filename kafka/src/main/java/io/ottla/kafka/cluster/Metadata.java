@@ -10,9 +10,12 @@ import io.ottla.kafka.request.Reply;
 import io.ottla.metadata.ClusterView;
 import io.ottla.metadata.Names;
 import io.ottla.metadata.Topic;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -25,8 +28,8 @@ import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopi
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Answers which brokers there are, and which of them lead the partitions of topics. No topic is
- * created by asking for it. Stateless.
+ * Answers which brokers there are, and which of them lead the partitions of topics. A client may
+ * ask that missing topics be created, which {@link FirstUse} decides. Thread-safe.
  */
 final class Metadata implements Handler<MetadataRequestData> {
   /** The first version in which no topics are asked for by an empty list, and all by null. */
@@ -38,11 +41,59 @@ final class Metadata implements Handler<MetadataRequestData> {
   /** The last version that has the rights on the cluster. */
   private static final short HAS_CLUSTER_RIGHTS = 10;
 
-  @Override
-  public Reply handle(Call<MetadataRequestData> call) {
-    return new Reply.Ready(answer(call));
+  /** The time after which a request begins no further creation. Its client asks again. */
+  private static final long CREATING_NANOS = Duration.ofSeconds(2).toNanos();
+
+  private final FirstUse firstUse;
+
+  Metadata(FirstUse firstUse) {
+    this.firstUse = firstUse;
   }
 
+  @Override
+  public Reply handle(Call<MetadataRequestData> call) {
+    MetadataResponseData answer = answer(call);
+    if (!call.body().allowAutoTopicCreation()) {
+      return new Reply.Ready(answer);
+    }
+    if (call.seat().isLedElsewhere()
+        && named(answer, Errors.LEADER_NOT_AVAILABLE).stream()
+            .anyMatch(topic -> firstUse.wouldCreate(call, topic))) {
+      // Clients ask any broker, and turn to another one only if the connection ends.
+      return new Reply.Last(answer);
+    }
+    List<String> missing = named(answer, Errors.UNKNOWN_TOPIC_OR_PARTITION);
+    return new Reply.Ready(missing.isEmpty() ? answer : afterUse(call, missing));
+  }
+
+  /** Returns the names with this error of which clients may create topics. */
+  private static List<String> named(MetadataResponseData answer, Errors error) {
+    return answer.topics().stream()
+        .filter(topic -> topic.errorCode() == error.code())
+        .map(MetadataResponseTopic::name)
+        .filter(name -> name != null && !Names.isInternal(name))
+        .toList();
+  }
+
+  private MetadataResponseData afterUse(Call<MetadataRequestData> call, List<String> missing) {
+    long beganNanos = System.nanoTime();
+    Map<String, Errors> errors = new HashMap<>();
+    for (String topic : missing) {
+      boolean isLate =
+          firstUse.wouldCreate(call, topic) && System.nanoTime() - beganNanos > CREATING_NANOS;
+      errors.put(topic, isLate ? Errors.LEADER_NOT_AVAILABLE : firstUse.use(call, topic));
+    }
+    MetadataResponseData answer = answer(call);
+    for (MetadataResponseTopic topic : answer.topics()) {
+      Errors error = errors.getOrDefault(topic.name(), Errors.NONE);
+      if (topic.errorCode() != Errors.NONE.code() && error != Errors.NONE) {
+        topic.setErrorCode(error.code());
+      }
+    }
+    return answer;
+  }
+
+  /** Answers without creating anything. */
   static MetadataResponseData answer(Call<MetadataRequestData> call) {
     ServingCluster cluster = call.seat().cluster();
     Rights rights = call.client().principal().rights();

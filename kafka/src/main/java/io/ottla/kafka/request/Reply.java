@@ -23,6 +23,9 @@ public sealed interface Reply {
    */
   record Pending(Later answer) implements Reply {}
 
+  /** The answer, behind which the connection is closed, so that the client asks another broker. */
+  record Last(ApiMessage body) implements Reply {}
+
   /** No answer, as the client has asked for none. */
   record Nothing() implements Reply {}
 

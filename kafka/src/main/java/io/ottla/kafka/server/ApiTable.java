@@ -1,6 +1,7 @@
 package io.ottla.kafka.server;
 
 import io.ottla.kafka.cluster.ClusterApis;
+import io.ottla.kafka.cluster.FirstUse;
 import io.ottla.kafka.fetch.FetchApis;
 import io.ottla.kafka.group.GroupApis;
 import io.ottla.kafka.produce.ProduceApis;
@@ -45,14 +46,14 @@ public final class ApiTable {
   }
 
   /** Returns the table of all APIs that this server has. */
-  static ApiTable ofThisServer() {
+  static ApiTable ofThisServer(FirstUse firstUse) {
     return of(
         Stream.of(
-                ClusterApis.all(),
+                ClusterApis.all(firstUse),
                 ProduceApis.all(),
                 FetchApis.all(),
                 GroupApis.all(),
-                TopicApis.all())
+                TopicApis.all(firstUse.createsTopics()))
             .<Api<?>>flatMap(List::stream)
             .toList());
   }

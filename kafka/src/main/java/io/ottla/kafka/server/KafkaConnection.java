@@ -62,6 +62,9 @@ final class KafkaConnection {
   /** Whether the next request may come after one pause. Used by the reader only. */
   private boolean pausesOnce;
 
+  /** Whether a {@link Reply.Last} was written. Used by the reader only. */
+  private boolean isAnsweredLast;
+
   KafkaConnection(Wire wire, Seat seat, Service service) {
     this.wire = wire;
     this.seat = seat;
@@ -114,7 +117,7 @@ final class KafkaConnection {
     Frame frame = next();
     while (frame != null && begin()) {
       boolean isBare = answer(frame);
-      if (caller.isRefused()) {
+      if (caller.isRefused() || isAnsweredLast) {
         return;
       }
       if (isBare) {
@@ -324,6 +327,10 @@ final class KafkaConnection {
           } finally {
             written.run();
           }
+        }
+        case Reply.Last(ApiMessage body) -> {
+          write(body);
+          isAnsweredLast = true;
         }
         case Reply.Nothing() -> {
           // The client waits for no answer.

@@ -6,6 +6,7 @@ import io.ottla.access.right.Rights;
 import io.ottla.broker.UseCases;
 import io.ottla.broker.memory.MemoryBudget;
 import io.ottla.broker.memory.MemoryShare;
+import io.ottla.kafka.cluster.FirstUse;
 import io.ottla.kafka.request.Seat;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -14,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
  * Serves Kafka's clients. Each running broker of each cluster has a port of its own, which the
@@ -76,12 +78,34 @@ public final class KafkaServer implements AutoCloseable {
     this.service = service;
   }
 
-  /** Starts a server without ports. It answers by these use cases. */
+  /** Starts a server without ports. It answers by these use cases, and creates no topic unasked. */
   public static KafkaServer start(Config config, UseCases useCases) {
+    return start(config, useCases, false);
+  }
+
+  /**
+   * Starts a server without ports. It answers by these use cases.
+   *
+   * @param createsTopics whether topics are created when clients first want to use them
+   */
+  public static KafkaServer start(Config config, UseCases useCases, boolean createsTopics) {
+    FirstUse firstUse =
+        new FirstUse(
+            createsTopics,
+            (client, topic) ->
+                config
+                    .audit()
+                    .add(
+                        new Audit.Entry(
+                            Optional.of(client.principal()),
+                            client.address(),
+                            ApiKeys.METADATA.name,
+                            "created=" + topic,
+                            Audit.Outcome.DONE)));
     return start(
         config,
         rights -> rights.equals(Rights.ALL) ? useCases : useCases.seenWith(rights),
-        ApiTable.ofThisServer());
+        ApiTable.ofThisServer(firstUse));
   }
 
   static KafkaServer start(Config config, Function<Rights, UseCases> useCases, ApiTable apis) {

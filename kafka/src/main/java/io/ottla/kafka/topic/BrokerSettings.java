@@ -12,7 +12,7 @@ final class BrokerSettings {
   record Value(String name, SettingType type, String value) {}
 
   /** Returns the settings of a broker. */
-  static List<Value> of(ClusterDescription cluster, int brokerId) {
+  static List<Value> of(ClusterDescription cluster, int brokerId, boolean createsOnFirstUse) {
     TopicConfig usual = SettingValue.usualOf(cluster);
     int replicas = cluster.replicationFactor();
     return List.of(
@@ -28,7 +28,8 @@ final class BrokerSettings {
         new Value("log.retention.bytes", SettingType.LONG, Long.toString(usual.retentionBytes())),
         new Value("log.cleanup.policy", SettingType.LIST, usual.cleanupPolicy().text()),
         new Value("log.message.timestamp.type", SettingType.STRING, "CreateTime"),
-        new Value("auto.create.topics.enable", SettingType.BOOLEAN, "false"),
+        new Value(
+            "auto.create.topics.enable", SettingType.BOOLEAN, Boolean.toString(createsOnFirstUse)),
         new Value("delete.topic.enable", SettingType.BOOLEAN, "true"),
         new Value("unclean.leader.election.enable", SettingType.BOOLEAN, "false"),
         number("group.min.session.timeout.ms", 6_000),

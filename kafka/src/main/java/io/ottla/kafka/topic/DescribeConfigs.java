@@ -18,7 +18,7 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfi
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Describes the settings of topics, and those of the asked broker. Stateless. */
+/** Describes the settings of topics, and those of the asked broker. Immutable. */
 final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
   /** Kafka's code for a topic, as the kind of resource that has settings. */
   static final byte TOPIC = 2;
@@ -27,6 +27,12 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
 
   /** Kafka's codes for loggers, clients' metrics and groups, which have no settings here. */
   private static final List<Byte> WITHOUT_SETTINGS = List.of((byte) 8, (byte) 16, (byte) 32);
+
+  private final boolean createsOnFirstUse;
+
+  DescribeConfigs(boolean createsOnFirstUse) {
+    this.createsOnFirstUse = createsOnFirstUse;
+  }
 
   @Override
   public Reply handle(Call<DescribeConfigsRequestData> call) {
@@ -68,7 +74,7 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
         : settings.stream().filter(setting -> names.contains(setting.name())).toList();
   }
 
-  private static Answer<List<DescribeConfigsResourceResult>> describe(
+  private Answer<List<DescribeConfigsResourceResult>> describe(
       Call<DescribeConfigsRequestData> call, DescribeConfigsResource resource) {
     if (resource.resourceType() == TOPIC) {
       return ofTopic(call, resource.resourceName());
@@ -125,7 +131,7 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
   }
 
   /** Describes the settings of the asked broker, or those that hold for all, which are none. */
-  private static Answer<List<DescribeConfigsResourceResult>> ofBroker(
+  private Answer<List<DescribeConfigsResourceResult>> ofBroker(
       Call<DescribeConfigsRequestData> call, String name) {
     int brokerId = call.seat().brokerId();
     if (!name.isEmpty() && !name.equals(Integer.toString(brokerId))) {
@@ -138,7 +144,7 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
                 Answer.ok(
                     name.isEmpty()
                         ? List.of()
-                        : BrokerSettings.of(cluster, brokerId).stream()
+                        : BrokerSettings.of(cluster, brokerId, createsOnFirstUse).stream()
                             .map(DescribeConfigs::ofBroker)
                             .toList()));
   }

@@ -1,6 +1,8 @@
 package io.ottla.kafka.fetch;
 
+import io.ottla.access.caller.Authentication;
 import io.ottla.access.caller.Principal;
+import io.ottla.access.caller.RateLimits;
 import io.ottla.access.right.Rights;
 import io.ottla.broker.UseCases;
 import io.ottla.broker.administer.CreateCluster;
@@ -87,7 +89,13 @@ public final class ServedTopics implements AutoCloseable {
 
   /** Opens the cluster's port for Kafka's clients; returns its address. */
   public String listen() {
-    server = KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1"), useCases);
+    return listen(false);
+  }
+
+  /** Opens the port of a server that may create topics at their first use. */
+  public String listen(boolean createsTopics) {
+    var config = new KafkaServer.Config("127.0.0.1", "http://127.0.0.1");
+    server = KafkaServer.start(config, useCases, createsTopics);
     ports = BrokerPorts.start(deployment, server::listen);
     BrokerEndpoint endpoint =
         Awaitility.await()
@@ -166,7 +174,7 @@ public final class ServedTopics implements AutoCloseable {
         new Client(
             "test",
             InetAddress.getLoopbackAddress(),
-            Principal.ANYBODY,
+            new Principal("somebody", rights, RateLimits.NONE, "", Authentication.NONE),
             useCases.seenWith(rights)));
   }
 

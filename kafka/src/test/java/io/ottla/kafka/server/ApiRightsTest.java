@@ -10,6 +10,7 @@ import io.ottla.access.caller.Principal;
 import io.ottla.access.caller.RateLimits;
 import io.ottla.access.right.Rights;
 import io.ottla.broker.memory.MemoryShare;
+import io.ottla.kafka.cluster.FirstUse;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.wire.Records;
 import java.io.IOException;
@@ -128,7 +129,7 @@ class ApiRightsTest {
                 KafkaServer.Limits.USUAL,
                 Audit.NONE),
             cluster::useCases,
-            ApiTable.ofThisServer());
+            ApiTable.ofThisServer(FirstUse.createsNothing()));
   }
 
   @AfterAll
@@ -431,7 +432,7 @@ class ApiRightsTest {
   void theTestKnowsEveryApi() {
     assertThat(rows().stream().map(Row::key))
         .containsExactlyInAnyOrderElementsOf(
-            ApiTable.ofThisServer().all().stream()
+            ApiTable.ofThisServer(FirstUse.createsNothing()).all().stream()
                 .<ApiKeys>map(Api::key)
                 .filter(key -> ApiRight.of(key).action().isPresent())
                 .toList());

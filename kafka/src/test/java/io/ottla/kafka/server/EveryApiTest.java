@@ -6,6 +6,7 @@ import io.ottla.access.caller.Authentication;
 import io.ottla.access.caller.Principal;
 import io.ottla.access.caller.RateLimits;
 import io.ottla.access.right.Rights;
+import io.ottla.kafka.cluster.FirstUse;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Client;
@@ -49,7 +50,7 @@ class EveryApiTest {
   }
 
   private static List<Api<?>> apis() {
-    return ApiTable.ofThisServer().all().stream()
+    return ApiTable.ofThisServer(FirstUse.createsNothing()).all().stream()
         .filter(api -> api.key() != ApiKeys.SASL_HANDSHAKE)
         .filter(api -> api.key() != ApiKeys.SASL_AUTHENTICATE)
         .sorted(Comparator.comparingInt(api -> api.key().id))

@@ -3,6 +3,7 @@ package io.ottla.kafka.server;
 import io.ottla.access.caller.Entrance;
 import io.ottla.access.certificate.TlsIdentity;
 import io.ottla.broker.memory.MemoryShare;
+import io.ottla.kafka.cluster.FirstUse;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Reply;
@@ -50,7 +51,7 @@ final class TestService implements AutoCloseable {
 
   /** Returns all APIs of this server, with handlers that answer nothing special. */
   static List<Api<?>> everything() {
-    return ApiTable.ofThisServer().all().stream()
+    return ApiTable.ofThisServer(FirstUse.createsNothing()).all().stream()
         .filter(api -> !OWN.contains(api.key()))
         .<Api<?>>map(TestService::withEmptyAnswers)
         .toList();

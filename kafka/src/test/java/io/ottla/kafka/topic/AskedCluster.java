@@ -14,6 +14,7 @@ import io.ottla.broker.produce.ProduceRequest;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.disk.SystemDisk;
 import io.ottla.kafka.cluster.ClusterApis;
+import io.ottla.kafka.cluster.FirstUse;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Client;
@@ -127,7 +128,7 @@ final class AskedCluster implements AutoCloseable {
   <T extends ApiMessage> T ask(
       int version, ApiMessage request, Class<T> answer, int brokerId, Rights rights) {
     Api<?> api =
-        Stream.of(TopicApis.all(), ClusterApis.all())
+        Stream.of(TopicApis.all(false), ClusterApis.all(FirstUse.createsNothing()))
             .flatMap(List::stream)
             .filter(row -> row.key().id == request.apiKey())
             .findAny()

@@ -63,6 +63,14 @@ public final class Settings {
           "The name or address to which Kafka's clients are told to connect. If it is not set:"
               + " host.");
 
+  public static final Setting<Boolean> KAFKA_AUTO_CREATE_TOPICS =
+      with(
+          "kafka_auto_create_topics",
+          ValueType.trueOrFalse(),
+          "false",
+          "Creates a topic when one of Kafka's clients first wants to use it, if the caller may"
+              + " create it. Kafka calls this auto.create.topics.enable.");
+
   public static final Setting<List<Path>> DATA_DIR =
       with(
           "data_dir",

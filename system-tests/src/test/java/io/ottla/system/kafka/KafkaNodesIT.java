@@ -48,7 +48,12 @@ class KafkaNodesIT {
       Path home = Files.createDirectory(directory.resolve("node-" + id));
       alone.add(
           new TestServer(home)
-              .command("--port", "0", "--data-dir", home.resolve("data").toString()));
+              .command(
+                  "--port",
+                  "0",
+                  "--data-dir",
+                  home.resolve("data").toString(),
+                  "--kafka-auto-create-topics"));
     }
     nodes = LocalNodes.start(alone, LONG);
     try (Api api = api(1)) {
@@ -118,6 +123,19 @@ class KafkaNodesIT {
     }
 
     assertThat(read(other)).hasSize(2 * RECORDS);
+  }
+
+  @Test
+  void aTopicIsCreatedAtItsFirstUseWhicheverNodeIsAsked() throws Exception {
+    for (String address : addresses()) {
+      Map<String, Object> settings = Map.of("bootstrap.servers", address);
+      try (KafkaProducer<String, String> producer =
+          new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+        var record = new ProducerRecord<String, String>(address.replace(':', '-'), "x");
+
+        assertThat(producer.send(record).get(1, TimeUnit.MINUTES).offset()).isZero();
+      }
+    }
   }
 
   private static Set<String> read(String server) {

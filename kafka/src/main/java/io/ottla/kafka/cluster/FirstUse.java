@@ -1,0 +1,122 @@
+package io.ottla.kafka.cluster;
+
+import io.ottla.access.right.Action;
+import io.ottla.broker.administer.CreateTopic;
+import io.ottla.broker.administer.TopicDescription;
+import io.ottla.broker.answer.Answer;
+import io.ottla.broker.answer.Refusal;
+import io.ottla.broker.answer.RefusalCode;
+import io.ottla.broker.serve.Permit;
+import io.ottla.kafka.request.Call;
+import io.ottla.kafka.request.Client;
+import io.ottla.kafka.request.ErrorCodes;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What becomes of a topic that a client wants to use, and that does not exist. It is created if the
+ * server is set so, like a Kafka with {@code auto.create.topics.enable}. The caller needs the same
+ * right as for any other creation. Thread-safe.
+ */
+public final class FirstUse {
+  private static final Logger LOG = LoggerFactory.getLogger(FirstUse.class);
+
+  /** The most topics of which the log says that they were not created. Clients ask for ever. */
+  private static final int MOST_TOLD = 100;
+
+  private final boolean createsTopics;
+  private final BiConsumer<Client, String> created;
+  private final Set<String> told = ConcurrentHashMap.newKeySet();
+
+  /**
+   * Creates the rule of a server.
+   *
+   * @param created gets to know for whom a topic was created, and its name
+   */
+  public FirstUse(boolean createsTopics, BiConsumer<Client, String> created) {
+    this.createsTopics = createsTopics;
+    this.created = created;
+  }
+
+  /** Returns the rule by which a missing topic stays missing. */
+  public static FirstUse createsNothing() {
+    return new FirstUse(false, (_, _) -> {});
+  }
+
+  /** Returns whether the server creates topics at their first use. */
+  public boolean createsTopics() {
+    return createsTopics;
+  }
+
+  /** Returns whether this caller's use would create a topic. */
+  boolean wouldCreate(Call<?> call, String topic) {
+    return createsTopics
+        && new Permit(call.client().principal().rights(), Action.OPERATE)
+            .coversTopic(call.seat().cluster().name(), topic);
+  }
+
+  /**
+   * Uses a topic that certainly does not exist.
+   *
+   * @return {@link Errors#NONE} if it exists now, or else the error for the client
+   */
+  Errors use(Call<?> call, String topic) {
+    if (!createsTopics) {
+      tell(call, topic, "create it first, or start the server with --kafka-auto-create-topics");
+      return Errors.UNKNOWN_TOPIC_OR_PARTITION;
+    }
+    if (!wouldCreate(call, topic)) {
+      return Errors.TOPIC_AUTHORIZATION_FAILED;
+    }
+    String cluster = call.seat().cluster().name();
+    var request =
+        new CreateTopic.Request(
+            Optional.of(cluster),
+            topic,
+            OptionalInt.empty(),
+            OptionalDouble.empty(),
+            OptionalLong.empty(),
+            OptionalLong.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            OptionalInt.empty());
+    return switch (call.client().useCases().createTopic().create(request)) {
+      case Answer.Ok<TopicDescription> _ -> {
+        LOG.info(
+            "topic created at its first use, by kafka_auto_create_topics: cluster={} topic={}",
+            cluster,
+            topic);
+        created.accept(call.client(), topic);
+        yield Errors.NONE;
+      }
+      case Answer.Refused<TopicDescription>(Refusal refusal) -> errorOf(call, topic, refusal);
+    };
+  }
+
+  private Errors errorOf(Call<?> call, String topic, Refusal refusal) {
+    if (refusal.code() == RefusalCode.TOPIC_EXISTS) {
+      return Errors.NONE; // another client was faster
+    }
+    tell(call, topic, refusal.detail());
+    return refusal.code().retriable() ? Errors.LEADER_NOT_AVAILABLE : ErrorCodes.of(refusal.code());
+  }
+
+  private void tell(Call<?> call, String topic, String reason) {
+    String cluster = call.seat().cluster().name();
+    if (told.size() < MOST_TOLD && told.add(cluster + "/" + topic)) {
+      LOG.info(
+          "a Kafka client wants a topic that does not exist: cluster={} topic={}; {}",
+          cluster,
+          topic,
+          reason);
+    }
+  }
+}
