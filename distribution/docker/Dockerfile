@@ -18,6 +18,6 @@ RUN ottla serve --version && ottla --version
 WORKDIR /var/lib/ottla
 VOLUME /var/lib/ottla
 ENV OTTLA_DATA_DIR=/var/lib/ottla/data
-EXPOSE 8443
+EXPOSE 8443 9092
 ENTRYPOINT ["ottla"]
 CMD ["serve"]

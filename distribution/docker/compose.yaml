@@ -34,10 +34,12 @@ services:
       OTTLA_TOKENS: /var/lib/ottla/tokens.json
       OTTLA_TLS_CERT: /var/lib/ottla/certs/server.pem
       OTTLA_TLS_KEY: /var/lib/ottla/certs/server-key.pem
+      # Where Kafka's clients on this machine connect. With one address, one port serves all brokers.
+      OTTLA_KAFKA_ADVERTISED: localhost:9092
       # For the commands that are run in this container.
       OTTLA_URL: https://localhost:8443
       OTTLA_CACERT: /var/lib/ottla/certs/ca.pem
-    ports: ["127.0.0.1:8443:8443"]
+    ports: ["127.0.0.1:8443:8443", "127.0.0.1:9092:9092"]
     volumes: ["data:/var/lib/ottla"]
     healthcheck:
       test: ["CMD", "curl", "-fsS", "--cacert", "/var/lib/ottla/certs/ca.pem", "https://localhost:8443/health/ready"]

@@ -4,6 +4,7 @@ import io.ottla.broker.UseCases;
 import io.ottla.broker.host.Cluster;
 import io.ottla.broker.host.Deployment;
 import io.ottla.broker.node.NodeConfig;
+import io.ottla.broker.port.Advertised;
 import io.ottla.broker.port.KafkaAddress;
 import io.ottla.broker.serve.BrokerEndpoint;
 import io.ottla.http.server.HttpServer;
@@ -20,6 +21,7 @@ import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -92,21 +94,22 @@ final class KafkaFront implements AutoCloseable {
 
   /** Returns where the server listens for Kafka's clients. */
   static KafkaAddress address(Configuration configuration) throws IOException {
-    return new KafkaAddress(
-        configuration.get(Settings.HOST),
-        advertised(configuration),
-        configuration.get(Settings.KAFKA_PORT));
+    String host = configuration.get(Settings.HOST);
+    OptionalInt usualPort = configuration.get(Settings.KAFKA_PORT);
+    Optional<List<Advertised>> set = configuration.find(Settings.KAFKA_ADVERTISED);
+    return set.isPresent()
+        ? new KafkaAddress(host, set.get(), usualPort)
+        : new KafkaAddress(host, advertised(configuration), usualPort);
   }
 
   /**
-   * Returns the host to which clients are told to connect. A server that listens on all addresses
+   * Returns the host that clients are told if none is set. A server that listens on all addresses
    * has to choose one of them, which clients behind other networks may not reach.
    */
   private static String advertised(Configuration configuration) throws IOException {
     String host = configuration.get(Settings.HOST);
-    Optional<String> set = configuration.find(Settings.KAFKA_ADVERTISED);
-    if (set.isPresent() || !InetAddress.getByName(host).isAnyLocalAddress()) {
-      return set.orElse(host);
+    if (!InetAddress.getByName(host).isAnyLocalAddress()) {
+      return host;
     }
     String chosen =
         configuration

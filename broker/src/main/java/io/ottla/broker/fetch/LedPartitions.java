@@ -68,7 +68,7 @@ record LedPartitions(ServingCluster cluster, int brokerId, Permit permit) {
 
   private Place find(AskedPartition asked, Topic topic) {
     DataGroup group = cluster.dataGroup(topic.groupOfPartition().get(asked.partition()));
-    Optional<Leadership> leader = group.replication().leadership();
+    Optional<Leadership> leader = cluster.shownLeader(group.number());
     if (leader.isEmpty()) {
       return elsewhere(Reason.NOT_LEADER);
     }

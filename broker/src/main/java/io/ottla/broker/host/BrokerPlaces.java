@@ -6,6 +6,7 @@ import io.ottla.broker.node.NodeLinks;
 import io.ottla.broker.node.Nodes;
 import io.ottla.broker.node.PartitionExtents.Held;
 import io.ottla.broker.node.RemoteBrokers;
+import io.ottla.broker.port.Advertised;
 import io.ottla.broker.port.KafkaPorts;
 import io.ottla.broker.port.ServerAddress;
 import io.ottla.broker.serve.BrokerEndpoint;
@@ -150,25 +151,37 @@ public final class BrokerPlaces implements Entrances {
   }
 
   @Override
+  public int shownAs(int broker) {
+    return kafkaPorts.isOneForAll(here.size()) ? here.getFirst().id() : broker;
+  }
+
+  @Override
   public List<Integer> runningHere() {
     return here.stream()
         .filter(broker -> broker.state() == BrokerState.RUNNING)
-        .map(Broker::id)
+        .map(broker -> shownAs(broker.id()))
+        .distinct()
         .toList();
   }
 
   @Override
   public List<BrokerEndpoint> endpoints() {
-    return brokers.stream().map(this::endpointOf).toList();
+    return brokers.stream().map(this::endpointOf).distinct().toList();
   }
 
   /** Returns a broker as Kafka's clients find it. */
   public BrokerEndpoint endpointOf(Broker broker) {
-    int id = broker.id();
-    boolean isRunning = stateOf(broker) == BrokerState.RUNNING;
+    int id = shownAs(broker.id());
     if (isHere(broker)) {
-      return new BrokerEndpoint(id, isRunning, own.kafka().advertised(), kafkaPorts.portOf(id));
+      Advertised told = kafkaPorts.advertised(id - here.getFirst().id());
+      OptionalInt open = kafkaPorts.portOf(id);
+      return new BrokerEndpoint(
+          id,
+          runningHere().contains(id),
+          told.host(),
+          open.isPresent() && told.port().isPresent() ? told.port() : open);
     }
+    boolean isRunning = stateOf(broker) == BrokerState.RUNNING;
     return nodes
         .flatMap(all -> all.kafkaAddressOf(id, clusterId))
         .map(there -> new BrokerEndpoint(id, isRunning, there.host(), OptionalInt.of(there.port())))
@@ -194,7 +207,7 @@ public final class BrokerPlaces implements Entrances {
   public OptionalInt knownLeader(int group) {
     Optional<Leadership> here = network.group(group).leadership();
     if (here.isPresent()) {
-      return OptionalInt.of(here.get().brokerId());
+      return OptionalInt.of(shownAs(here.get().brokerId()));
     }
     return nodes.isPresent() ? network.knownLeader(group) : OptionalInt.empty();
   }

@@ -84,6 +84,27 @@ public final class KafkaPorts {
         first.getAsInt() == ANY ? former.getOrDefault(broker, ANY) : first.getAsInt() + broker - 1);
   }
 
+  /**
+   * Returns where clients are told to find a broker of this process.
+   *
+   * @param index the broker's place among those of this process, from 0
+   */
+  public Advertised advertised(int index) {
+    List<Advertised> all = address.advertised();
+    Advertised one = all.get(index < all.size() ? index : 0);
+    return first().equals(address.usualPort())
+        ? one
+        : new Advertised(one.host(), OptionalInt.empty());
+  }
+
+  /**
+   * Returns whether the first port serves all of so many brokers in this process. It does if
+   * clients are told a port, but there is not one for each broker.
+   */
+  public boolean isOneForAll(int brokers) {
+    return address.advertised().size() < brokers && advertised(0).port().isPresent();
+  }
+
   /** Notes that a broker listens. */
   public void opened(int broker, int port) {
     former.put(broker, port);

@@ -4,10 +4,18 @@ import io.ottla.broker.port.KafkaPorts;
 import java.util.List;
 import java.util.OptionalInt;
 
-/** Where Kafka's clients find the brokers of a cluster, and which of them lead. Thread-safe. */
+/**
+ * Where Kafka's clients find the brokers of a cluster, and which of them lead. Thread-safe.
+ *
+ * <p>If one port serves all brokers, clients see them as the one broker number 1. All numbers here
+ * are those that clients see.
+ */
 public interface Entrances {
   /** Returns the brokers as clients find them, number 1 first. */
   List<BrokerEndpoint> endpoints();
+
+  /** Returns the number by which clients know a broker. */
+  int shownAs(int broker);
 
   /** Returns the ports of the brokers that belong to this process. */
   KafkaPorts ports();

@@ -6,6 +6,7 @@ import io.ottla.groups.decision.GroupRoom;
 import io.ottla.metadata.ClusterView;
 import io.ottla.metadata.MetadataCommand;
 import io.ottla.metadata.MetadataResult;
+import io.ottla.replication.group.ReplicationGroup.Leadership;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -59,6 +60,22 @@ public interface ServingCluster {
   /** Returns the brokers of the cluster as Kafka's clients find them, number 1 first. */
   default List<BrokerEndpoint> endpoints() {
     return entrances().map(Entrances::endpoints).orElse(List.of());
+  }
+
+  /** Returns the number by which Kafka's clients know a broker: see {@link Entrances}. */
+  default int shownAs(int broker) {
+    return entrances().map(all -> all.shownAs(broker)).orElse(broker);
+  }
+
+  /**
+   * Returns the leader of a data group as Kafka's clients know it; empty while there is none here
+   * that accepts entries.
+   */
+  default Optional<Leadership> shownLeader(int dataGroup) {
+    return dataGroup(dataGroup)
+        .replication()
+        .leadership()
+        .map(leader -> new Leadership(shownAs(leader.brokerId()), leader.term()));
   }
 
   /** Returns the topics that are being restored, which no view has yet. */

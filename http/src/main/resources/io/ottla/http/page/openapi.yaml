@@ -2579,7 +2579,7 @@ components:
         id: {type: integer}
         host: {type: string}
         port: {type: integer}
-        kafka_port: {description: 'The port for Kafka''s clients, if it is open', type: integer}
+        kafka_port: {description: 'The port that Kafka''s clients are told, if it is open', type: integer}
         state: {$ref: '#/components/schemas/BrokerState'}
         directory: {type: string}
         reason: {description: Why the broker has failed, or what it waits for, type: string}

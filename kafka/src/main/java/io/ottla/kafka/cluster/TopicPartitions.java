@@ -33,12 +33,13 @@ final class TopicPartitions {
     int count = cluster.dataGroups().size();
     List<Held> made = new ArrayList<>();
     for (int number = 1; number <= count; number++) {
-      Optional<Leadership> leadership = cluster.dataGroup(number).replication().leadership();
+      Optional<Leadership> leadership = cluster.shownLeader(number);
       Optional<BrokerEndpoint> leader =
           leadership.isPresent()
               ? brokers.find(leadership.get().brokerId())
               : brokers.leaderOf(number);
-      List<Integer> replicas = ClusterLayout.replicas(number, count);
+      List<Integer> replicas =
+          ClusterLayout.replicas(number, count).stream().map(cluster::shownAs).distinct().toList();
       made.add(
           new Held(
               leader.map(BrokerEndpoint::id).orElse(Brokers.NONE),

@@ -9,14 +9,14 @@ import java.util.OptionalInt;
  * The broker for which a port answers. Kafka's clients connect to each broker of a cluster, and
  * expect each to answer only for what it leads. Immutable.
  *
- * @param brokerId the number of the broker in its cluster, from 1
+ * @param brokerId the number by which clients know the broker, from 1
  */
 public record Seat(ServingCluster cluster, int brokerId) {
   private static final int METADATA = 0;
 
   /** Returns the leader of a data group; empty while there is none that accepts entries. */
   public Optional<Leadership> leaderOf(int dataGroup) {
-    return cluster.dataGroup(dataGroup).replication().leadership();
+    return cluster.shownLeader(dataGroup);
   }
 
   /**

@@ -66,12 +66,13 @@ final class DescribeLogDirs implements Handler<DescribeLogDirsRequestData> {
       for (PartitionDescription partition : topic.partitions()) {
         if (isAsked(call.body().topics(), topic.name(), partition.partition())) {
           for (ReplicaDescription replica : partition.replicaDetails()) {
-            if (replica.broker() == call.seat().brokerId()) {
+            if (call.seat().cluster().shownAs(replica.broker()) == call.seat().brokerId()) {
               partitions.add(
                   new DescribeLogDirsPartition()
                       .setPartitionIndex(partition.partition())
                       .setPartitionSize(replica.sizeBytes())
                       .setOffsetLag(partition.endOffset() - replica.endOffset()));
+              break; // one port may stand for several replicas
             }
           }
         }

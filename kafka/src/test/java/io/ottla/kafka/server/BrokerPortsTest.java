@@ -12,12 +12,15 @@ import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.host.BrokerSettings;
 import io.ottla.broker.host.Deployment;
+import io.ottla.broker.port.Advertised;
 import io.ottla.broker.port.KafkaAddress;
 import io.ottla.broker.port.KafkaPorts;
 import io.ottla.broker.port.ServerAddress;
+import io.ottla.broker.serve.BrokerEndpoint;
 import io.ottla.broker.space.DiskReserve;
 import io.ottla.disk.SystemDisk;
 import io.ottla.replication.group.ReplicationSettings;
+import io.ottla.testkit.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -26,10 +29,20 @@ import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalInt;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -45,6 +58,7 @@ class BrokerPortsTest {
   private UseCases useCases;
   private KafkaServer server;
   private BrokerPorts ports;
+  private List<Advertised> advertised = List.of(Advertised.parse("kafka.test"));
 
   @BeforeEach
   void start() throws IOException {
@@ -68,7 +82,7 @@ class BrokerPortsTest {
                     "127.0.0.1",
                     8080,
                     new KafkaAddress(
-                        "127.0.0.1", "kafka.test", OptionalInt.of(usual.getLocalPort()))),
+                        "127.0.0.1", advertised, OptionalInt.of(usual.getLocalPort()))),
                 new SystemDisk(),
                 InstantSource.system(),
                 new BrokerSettings(
@@ -195,6 +209,71 @@ class BrokerPortsTest {
     ports = BrokerPorts.start(deployment, server::listen);
     assertThat(useCases.readiness().reasonsNotReady()).doesNotContain(reason);
     assertThat(useCases.readiness().reasonsNodeNotReady()).doesNotContain(reason);
+  }
+
+  /** Starts the server again with these addresses, and with its usual port free. */
+  private void advertise(String... addresses) throws IOException {
+    close();
+    usual.close();
+    advertised = Stream.of(addresses).map(Advertised::parse).toList();
+    open();
+  }
+
+  @Test
+  void eachBrokerOfTheUsualClusterHasItsAdvertisedAddress() throws IOException {
+    usual.close();
+    usual = new ServerSocket(FreePorts.find(3).getFirst(), 1, HERE);
+    advertise("a.test:1001", "b.test:2002", "c.test:3003");
+
+    value(create("c1", 3, OptionalInt.empty()));
+    ClusterDescription other = value(create("c2", 1, OptionalInt.of(KafkaPorts.ANY)));
+
+    assertThat(value(deployment.cluster(Optional.of("c1"))).endpoints())
+        .extracting(BrokerEndpoint::address)
+        .containsExactly("a.test:1001", "b.test:2002", "c.test:3003");
+    assertThat(answers(usual.getLocalPort() + 2)).isTrue();
+    assertThat(open(other)).singleElement().matches(BrokerPortsTest::answers);
+    assertThat(other.kafka()).contains("a.test:" + open(other).getFirst());
+  }
+
+  @Test
+  void oneAdvertisedPortServesAllBrokersAlsoWhenTheFirstOneCrashes() throws Exception {
+    String address = "localhost:" + usual.getLocalPort();
+    advertise(address);
+    assertThat(value(create("c1", 3, OptionalInt.empty())).kafka()).contains(address);
+    Map<String, Object> settings =
+        Map.of("bootstrap.servers", address, "group.id", "g", "auto.offset.reset", "earliest");
+    List<String> sent = new ArrayList<>();
+    List<String> read = new ArrayList<>();
+
+    try (Admin admin = Admin.create(settings);
+        var producer =
+            new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
+        var consumer =
+            new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
+      admin.createTopics(List.of(new NewTopic("t", 3, (short) 3))).all().get();
+      consumer.subscribe(List.of("t"));
+      for (String phase : List.of("before", "after")) {
+        for (int partition = 0; partition < 3; partition++) {
+          sent.add(phase + partition);
+          producer.send(new ProducerRecord<>("t", partition, "", sent.getLast())).get();
+        }
+        await()
+            .atMost(Duration.ofMinutes(1))
+            .until(
+                () -> {
+                  consumer.poll(Duration.ofMillis(100)).forEach(each -> read.add(each.value()));
+                  return read.size() >= sent.size();
+                });
+        consumer.commitSync();
+        assertThat(admin.describeCluster().nodes().get())
+            .extracting(node -> node.id() + " " + node.host() + ":" + node.port())
+            .containsExactly("1 " + address);
+        value(useCases.controlBroker().stop("c1", 1, StopMode.CRASH));
+      }
+    }
+
+    assertThat(read).containsExactlyInAnyOrderElementsOf(sent);
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.ottla.server.config;
 
 import io.ottla.broker.node.NodeConfig;
+import io.ottla.broker.port.Advertised;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
@@ -8,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** The checks of settings against each other, and against this machine. Stateless. */
 final class Consistency {
@@ -19,6 +21,7 @@ final class Consistency {
     checkHost(configuration, mistakes);
     checkTls(configuration, mistakes);
     checkPeers(configuration, mistakes);
+    checkAdvertised(configuration, mistakes);
     checkDataDirectories(configuration, mistakes);
     return mistakes;
   }
@@ -114,6 +117,27 @@ final class Consistency {
     }
     checkNeeds(configuration, Settings.TLS_CLIENT_CA, Settings.TLS_CERT, mistakes);
     checkNeeds(configuration, Settings.TLS_CLIENT_RIGHTS, Settings.TLS_CLIENT_CA, mistakes);
+  }
+
+  /** Checks that each advertised port leads to one broker, of the cluster with the usual ports. */
+  private static void checkAdvertised(Configuration configuration, List<String> mistakes) {
+    List<Advertised> all = configuration.find(Settings.KAFKA_ADVERTISED).orElse(List.of());
+    List<Advertised> withPorts = all.stream().filter(each -> each.port().isPresent()).toList();
+    if (!withPorts.isEmpty() && configuration.get(Settings.KAFKA_PORT).isEmpty()) {
+      mistakes.add(
+          configuration.mistake(Settings.KAFKA_ADVERTISED, "has a port, but kafka_port is off"));
+    }
+    if (Set.copyOf(withPorts).size() < withPorts.size()) {
+      mistakes.add(
+          configuration.mistake(
+              Settings.KAFKA_ADVERTISED,
+              "has an address twice; name it once, and it serves all brokers"));
+    }
+    if (all.size() > 1 && configuration.find(Settings.PEER).isPresent()) {
+      mistakes.add(
+          configuration.mistake(
+              Settings.KAFKA_ADVERTISED, "must name this node only, which has one broker"));
+    }
   }
 
   private static void checkNeeds(

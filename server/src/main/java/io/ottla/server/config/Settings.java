@@ -1,6 +1,7 @@
 package io.ottla.server.config;
 
 import io.ottla.access.right.Rights;
+import io.ottla.broker.port.Advertised;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -56,12 +57,12 @@ public final class Settings {
           "The first port for Kafka's clients; each broker has one. It is that of the first cluster"
               + " that does not choose one.");
 
-  public static final Setting<String> KAFKA_ADVERTISED =
+  public static final Setting<List<Advertised>> KAFKA_ADVERTISED =
       without(
           "kafka_advertised",
-          ValueType.text(),
-          "The name or address to which Kafka's clients are told to connect. If it is not set:"
-              + " host.");
+          ValueType.withCommas(ValueType.advertised()),
+          "Where Kafka's clients are told to connect, for each broker of this server. One address"
+              + " with a port makes one port serve all brokers. If it is not set: host.");
 
   public static final Setting<Boolean> KAFKA_AUTO_CREATE_TOPICS =
       with(
@@ -131,7 +132,7 @@ public final class Settings {
   public static final Setting<List<String>> JOIN =
       without(
           "join",
-          ValueType.words(),
+          ValueType.withCommas(ValueType.text()),
           "The peer addresses of all nodes, this one included; the same list on each node.");
   public static final Setting<Path> PEER_TLS =
       without(

@@ -1,6 +1,7 @@
 package io.ottla.server.config;
 
 import io.ottla.access.right.Rights;
+import io.ottla.broker.port.Advertised;
 import io.ottla.http.head.Sites;
 import java.net.InetAddress;
 import java.net.URI;
@@ -88,6 +89,12 @@ public final class ValueType<T> {
         "a scheme, a host and perhaps a port, such as https://app.example.org",
         List.of(),
         text -> require(Sites.isOrigin(text), text));
+  }
+
+  /** Returns the type of addresses that Kafka's clients are told. */
+  public static ValueType<Advertised> advertised() {
+    return one(
+        "HOST[:PORT]", "a name or address, with or without a port", List.of(), Advertised::parse);
   }
 
   /** Returns the type of rights: a role, grants or both, with spaces between them. */
@@ -253,8 +260,8 @@ public final class ValueType<T> {
   }
 
   /** Returns the type of lists whose elements may also stand in one text, with commas between. */
-  public static ValueType<List<String>> words() {
-    ValueType<List<String>> plain = listOf(text());
+  public static <T> ValueType<List<T>> withCommas(ValueType<T> element) {
+    ValueType<List<T>> plain = listOf(element);
     return new ValueType<>(
         Shape.LIST,
         plain.label,

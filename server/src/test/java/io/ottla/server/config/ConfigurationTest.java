@@ -212,6 +212,17 @@ class ConfigurationTest {
   }
 
   @Test
+  void eachAdvertisedPortLeadsToOneBroker() {
+    String own = "127.0.0.1:9091";
+
+    assertRefused("--kafka-advertised", "a:1", "--kafka-port", "off")
+        .hasMessageContaining("kafka_port is off");
+    assertRefused("--kafka-advertised", "a:1,a:1,a:1").hasMessageContaining("an address twice");
+    assertRefused("--kafka-advertised", "a:1,b:1", "--peer", own, "--join", own)
+        .hasMessageContaining("must name this node only");
+  }
+
+  @Test
   void aPortOutOfRangeIsRefused() {
     assertRefused("--port", "65536").hasMessageContaining("--port must be");
     assertRefused("--port=-1").hasMessageContaining("--port must be");

@@ -3,8 +3,10 @@ package io.ottla.server.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.broker.port.Advertised;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -70,6 +72,22 @@ class ValueTypeTest {
     }
     assertThatThrownBy(() -> read(ValueType.origin(), "https://app.example.org/"))
         .isInstanceOf(IllegalArgumentException.class);
+  }
+
+  @Test
+  void anAdvertisedAddressMayHaveAPort() {
+    var type = ValueType.withCommas(ValueType.advertised());
+
+    assertThat(read(type, "kafka.example.org, localhost:19092,::1,[::1]:9092"))
+        .containsExactly(
+            new Advertised("kafka.example.org", OptionalInt.empty()),
+            new Advertised("localhost", OptionalInt.of(19_092)),
+            new Advertised("::1", OptionalInt.empty()),
+            new Advertised("::1", OptionalInt.of(9092)));
+    assertThat(type.write(read(type, "a:1,[::1]:2,::1"))).containsExactly("a:1", "[::1]:2", "::1");
+    for (String text : List.of("", "a:", ":1", "a:0", "a:65536", "a:x", "PLAINTEXT://a:9092")) {
+      assertThatThrownBy(() -> read(type, text), text).isInstanceOf(IllegalArgumentException.class);
+    }
   }
 
   @Test
