@@ -308,7 +308,7 @@ class CompactionTest {
         assertThatThrownBy(() -> compact(log, 1, offset -> offset > 0))
             .as("bit %d", bit)
             .isInstanceOf(CorruptBatchException.class)
-            .hasMessageContaining(file.toString());
+            .hasMessageContaining(file.getParent().getFileName() + "/" + file.getFileName());
         assertThatThrownBy(() -> log.append(Logs.batch(1, "more"), 9, 9))
             .isInstanceOf(IOException.class);
       }

@@ -171,7 +171,9 @@ class LogDamageTest {
       assertServed(log, offset);
       return true;
     } catch (CorruptBatchException e) {
-      assertThat(e).hasMessageContaining(file.toString()).hasMessageContaining("offset=" + offset);
+      assertThat(e)
+          .hasMessageContaining(file.getParent().getFileName() + "/" + file.getFileName())
+          .hasMessageContaining("offset=" + offset);
       return false;
     }
   }

@@ -282,7 +282,7 @@ class PartitionLogTest {
       assertThat(log.read(0, 1)).isInstanceOf(ReadResult.Batches.class);
       assertThatThrownBy(() -> log.read(1, 1))
           .isInstanceOf(CorruptBatchException.class)
-          .hasMessageContaining(file.toString());
+          .hasMessageContaining(file.getParent().getFileName() + "/" + file.getFileName());
       assertThat(log.append(Logs.batch(3, "c"), 1, 3)).isEqualTo(2);
       assertThat(log.read(2, 1)).isInstanceOf(ReadResult.Batches.class);
     }

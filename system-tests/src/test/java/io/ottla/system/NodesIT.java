@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -26,6 +27,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
@@ -183,7 +185,8 @@ class NodesIT {
   }
 
   @Test
-  void aDamagedBatchIsMendedFromAnotherNode() throws Exception {
+  @Timeout(180)
+  void aBitThatFlipsOnAnyNodeHidesNothingAndIsMendedWithinAMinute() throws Exception {
     int leading = leading();
     try (Api api = api(leading)) {
       var topic = Api.object().put("name", "rotten").put("partitions", 1);
@@ -193,24 +196,45 @@ class NodesIT {
       for (int i = 0; i < 30; i++) {
         api.post("/events", Api.object().put("topic", "rotten").put("value", value)).expect(201);
       }
-      String home = "node-" + leading + "/data/c1/broker-" + leading;
-      Path segment;
-      try (var files = Files.walk(directory.resolve(home).resolve("topics"))) {
-        segment =
-            files
-                .filter(file -> file.toString().contains("rotten-0"))
-                .filter(file -> file.endsWith("00000000000000000000.log"))
-                .findFirst()
-                .orElseThrow();
-      }
-      try (RandomAccessFile file = new RandomAccessFile(segment.toFile(), "rw")) {
-        file.seek(50_000);
-        file.write('y');
+      awaitEqualOnAllNodes(api);
+      byte[] whole = Files.readAllBytes(firstSegment(leading));
+
+      for (int node = 1; node <= NODES; node++) {
+        try (RandomAccessFile file = new RandomAccessFile(firstSegment(node).toFile(), "rw")) {
+          file.seek(50_000 + node * 100_000L); // in the event whose offset is the node's number
+          file.write('x' ^ 1);
+        }
       }
 
-      JsonNode read = api.get("/events?topic=rotten&partition=0&offset=0&max_events=1").expect(200);
+      JsonNode read =
+          api.get("/events?topic=rotten&partition=0&max_events=1&offset=" + leading).expect(200);
       assertThat(read.required("events").get(0).required("value").asString()).isEqualTo(value);
+      for (int node = 1; node <= NODES; node++) {
+        Path segment = firstSegment(node);
+        Awaitility.await()
+            .atMost(Duration.ofMinutes(1))
+            .until(() -> Arrays.equals(Files.readAllBytes(segment), whole));
+      }
+      awaitEqualOnAllNodes(api);
     }
+  }
+
+  private Path firstSegment(int node) {
+    return directory.resolve(
+        "node-%d/data/c1/broker-%d/topics/rotten-0/00000000000000000000.log".formatted(node, node));
+  }
+
+  private static void awaitEqualOnAllNodes(Api api) {
+    Awaitility.await()
+        .atMost(LONG)
+        .untilAsserted(
+            () -> {
+              JsonNode check = api.get("/cluster/c1/check?topic=rotten").expect(200);
+              JsonNode partition = check.required("partitions").get(0);
+              assertThat(partition.required("brokers")).hasSize(NODES);
+              assertThat(partition.required("compared_offsets").asInt()).isEqualTo(30);
+              assertThat(check.required("equal").asBoolean()).isTrue();
+            });
   }
 
   @Test

@@ -8,8 +8,7 @@ import io.ottla.broker.host.Broker;
 import io.ottla.broker.host.Cluster;
 import io.ottla.broker.host.ClusterDataGroup;
 import io.ottla.broker.host.Deployment;
-import io.ottla.broker.store.PartitionReader;
-import io.ottla.broker.store.PartitionStore;
+import io.ottla.broker.store.SegmentSource;
 import io.ottla.metadata.Topic;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -107,7 +106,7 @@ public final class CheckCluster {
             && from.get().topic().equals(topic.name())
             && from.get().partition() == partition;
     PartitionComparison comparison =
-        new PartitionComparison(topic, partition, readers(cluster, topic, partition));
+        new PartitionComparison(topic, partition, replicas(cluster, topic, partition));
     Optional<Long> next =
         comparison.run(
             resumes ? from.get().baseOffset() : 0, () -> System.nanoTime() - deadlineNanos >= 0);
@@ -115,17 +114,14 @@ public final class CheckCluster {
     return next.map(baseOffset -> new CheckCursor(topic.name(), partition, baseOffset));
   }
 
-  /**
-   * Returns the readers by broker id. A reader is empty if its broker does not run or does not have
-   * the group.
-   */
-  private static Map<Integer, Optional<PartitionReader>> readers(
+  /** Returns the replicas by broker id, those of other nodes included. */
+  private static Map<Integer, Optional<SegmentSource>> replicas(
       Cluster cluster, Topic topic, int partition) {
     ClusterDataGroup group = cluster.dataGroup(topic.groupOfPartition().get(partition));
-    Map<Integer, Optional<PartitionReader>> readers = new LinkedHashMap<>();
+    Map<Integer, Optional<SegmentSource>> replicas = new LinkedHashMap<>();
     for (Broker broker : group.replicas()) {
-      readers.put(broker.id(), broker.store(group.number()).map(PartitionStore::reader));
+      replicas.put(broker.id(), cluster.places().replicaOf(broker, group.number()));
     }
-    return readers;
+    return replicas;
   }
 }

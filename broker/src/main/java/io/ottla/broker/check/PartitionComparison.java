@@ -2,13 +2,14 @@ package io.ottla.broker.check;
 
 import io.ottla.broker.check.ClusterCheck.Damage;
 import io.ottla.broker.check.ClusterCheck.PartitionCheck;
-import io.ottla.broker.store.PartitionReader;
-import io.ottla.broker.store.PartitionReader.Extent;
+import io.ottla.broker.store.SegmentSource;
+import io.ottla.broker.store.SegmentSource.Layout;
 import io.ottla.log.segment.DamagedRange;
 import io.ottla.log.segment.SegmentDigest;
 import io.ottla.log.segment.SegmentSummary;
 import io.ottla.metadata.Topic;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -39,9 +40,8 @@ final class PartitionComparison {
 
   private final Topic topic;
   private final int partition;
-  private final Map<Integer, PartitionReader> readers = new LinkedHashMap<>();
-  private final Map<Integer, Extent> extents = new HashMap<>();
-  private final Map<Integer, List<SegmentSummary>> layouts = new LinkedHashMap<>();
+  private final Map<Integer, SegmentSource> replicas = new LinkedHashMap<>();
+  private final Map<Integer, Layout> layouts = new LinkedHashMap<>();
   private final TreeSet<Integer> missing = new TreeSet<>();
   private final TreeSet<Integer> differing = new TreeSet<>();
   private final List<Damage> damaged = new ArrayList<>();
@@ -53,29 +53,35 @@ final class PartitionComparison {
   /**
    * Creates a comparison of the segments that exist now.
    *
-   * @param readers the readers of all replicas by broker id; empty if a replica cannot be read
+   * @param replicas all replicas by broker id; empty if a replica cannot be read
    */
-  PartitionComparison(Topic topic, int partition, Map<Integer, Optional<PartitionReader>> readers) {
+  PartitionComparison(Topic topic, int partition, Map<Integer, Optional<SegmentSource>> replicas) {
     this.topic = topic;
     this.partition = partition;
     this.endOffset = Long.MAX_VALUE;
-    readers.forEach(this::add);
+    replicas.forEach(this::add);
     endOffset = layouts.isEmpty() ? 0 : Math.max(startOffset, endOffset);
   }
 
-  private void add(int broker, Optional<PartitionReader> reader) {
-    Optional<Extent> extent = reader.flatMap(each -> each.extent(topic.id(), partition));
-    List<SegmentSummary> segments =
-        reader.map(each -> each.segments(topic.id(), partition)).orElse(List.of());
-    if (extent.isEmpty() || segments.isEmpty()) {
+  private void add(int broker, Optional<SegmentSource> replica) {
+    Optional<Layout> layout = replica.flatMap(each -> layoutOf(broker, each));
+    if (layout.isEmpty()) {
       missing.add(broker);
       return;
     }
-    readers.put(broker, reader.orElseThrow());
-    extents.put(broker, extent.get());
-    layouts.put(broker, segments);
-    startOffset = Math.max(startOffset, extent.get().startOffset());
-    endOffset = Math.min(endOffset, extent.get().endOffset());
+    replicas.put(broker, replica.orElseThrow());
+    layouts.put(broker, layout.get());
+    startOffset = Math.max(startOffset, layout.get().startOffset());
+    endOffset = Math.min(endOffset, layout.get().endOffset());
+  }
+
+  private Optional<Layout> layoutOf(int broker, SegmentSource replica) {
+    try {
+      return replica.layout(topic.id(), partition);
+    } catch (IOException e) {
+      LOG.debug("not compared: topic={} broker={}", topic.name(), broker, e);
+      return Optional.empty();
+    }
   }
 
   /**
@@ -128,12 +134,13 @@ final class PartitionComparison {
     Map<String, Long> nextOffsets = new HashMap<>();
     Map<String, Integer> closed = new HashMap<>();
     layouts.forEach(
-        (broker, segments) -> {
+        (broker, layout) -> {
+          List<SegmentSummary> segments = layout.segments();
           for (int i = 0; i < segments.size(); i++) {
             SegmentSummary segment = segments.get(i);
             String name = "%020d.%010d".formatted(segment.baseOffset(), segment.compactions());
             boolean isLast = i == segments.size() - 1;
-            long next = isLast ? endOffset(broker) : segments.get(i + 1).baseOffset();
+            long next = isLast ? layout.endOffset() : segments.get(i + 1).baseOffset();
             byName.computeIfAbsent(name, _ -> new ArrayList<>()).add(segment);
             nextOffsets.merge(name, next, Math::min);
             closed.merge(name, isLast ? 0 : 1, Integer::sum);
@@ -153,10 +160,6 @@ final class PartitionComparison {
     return shared;
   }
 
-  private long endOffset(int broker) {
-    return extents.get(broker).endOffset();
-  }
-
   private static SegmentSummary shortest(List<SegmentSummary> segments) {
     SegmentSummary shortest = segments.getFirst();
     for (SegmentSummary segment : segments) {
@@ -170,13 +173,13 @@ final class PartitionComparison {
     for (int broker : layouts.keySet()) {
       try {
         Optional<SegmentDigest> digest =
-            readers.get(broker).digest(topic.id(), partition, shared.upTo);
+            replicas.get(broker).digest(topic.id(), partition, shared.upTo);
         if (digest.isEmpty()) {
           return; // trimmed or compacted meanwhile
         }
         digests.put(broker, digest.get());
       } catch (IOException e) {
-        // The broker is stopping, or its disk fails: compares the other replicas.
+        // The broker is stopping, its disk fails, or its node is away: compares the other replicas.
         LOG.info("not compared: topic={} broker={}", topic.name(), broker, e);
         missing.add(broker);
       }
@@ -195,7 +198,7 @@ final class PartitionComparison {
   private Damage damage(int broker, DamagedRange range) {
     return new Damage(
         broker,
-        extents.get(broker).directory().resolve(range.place().fileName()),
+        Path.of(layouts.get(broker).directory(), range.place().fileName()),
         range.place().positionBytes(),
         range.lengthBytes(),
         range.startOffset(),

@@ -5,22 +5,18 @@ import io.ottla.broker.node.NodeAddress;
 import io.ottla.broker.node.NodeLinks;
 import io.ottla.broker.node.Nodes;
 import io.ottla.broker.node.PartitionExtents.Held;
-import io.ottla.broker.node.RemoteBrokers;
 import io.ottla.broker.port.Advertised;
 import io.ottla.broker.port.KafkaPorts;
 import io.ottla.broker.port.ServerAddress;
 import io.ottla.broker.serve.BrokerEndpoint;
 import io.ottla.broker.serve.Entrances;
-import io.ottla.broker.store.BatchSource;
 import io.ottla.broker.store.PartitionId;
 import io.ottla.broker.store.PartitionStore;
-import io.ottla.log.segment.BatchPlace;
+import io.ottla.broker.store.SegmentSource;
 import io.ottla.replication.group.GroupSpec;
 import io.ottla.replication.group.ReplicaStatus;
 import io.ottla.replication.group.ReplicationGroup.Leadership;
 import io.ottla.replication.network.ClusterNetwork;
-import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -222,35 +218,22 @@ public final class BrokerPlaces implements Entrances {
     return nodes.orElseThrow().brokers().control(broker.id(), clusterId, action);
   }
 
-  /** Returns the other replicas of a data group, wherever they are. Used for repairs. */
-  List<BatchSource> besides(int group, PartitionStore asking) {
-    List<BatchSource> others = new ArrayList<>();
-    for (Broker broker : brokers) {
-      if (isHere(broker)) {
-        broker
-            .store(group)
-            .filter(store -> store != asking)
-            .ifPresent(store -> others.add(store.reader()));
-      } else {
-        RemoteBrokers remote = nodes.orElseThrow().brokers();
-        others.add(
-            (id, number, place) -> remote.batchAt(broker.id(), clusterId, id, number, place));
-      }
-    }
-    return others;
+  /**
+   * Returns a broker's replica of a data group, wherever it is. Empty if the broker belongs to this
+   * process, and does not run or has no such replica.
+   */
+  public Optional<SegmentSource> replicaOf(Broker broker, int group) {
+    return isHere(broker)
+        ? broker.store(group).map(PartitionStore::reader)
+        : Optional.of(nodes.orElseThrow().brokers().replica(broker.id(), clusterId, group));
   }
 
-  /** Returns a whole batch of a partition, if a broker of this process has it. */
-  Optional<ByteBuffer> batchHere(UUID topicId, int partition, BatchPlace place) throws IOException {
-    for (Broker broker : here) {
-      for (PartitionStore store : broker.stores()) {
-        Optional<ByteBuffer> batch = store.reader().batchAt(topicId, partition, place);
-        if (batch.isPresent()) {
-          return batch;
-        }
-      }
-    }
-    return Optional.empty();
+  /** Returns the other replicas of a data group, wherever they are. Used for repairs. */
+  List<SegmentSource> besides(int group, PartitionStore asking) {
+    return brokers.stream()
+        .flatMap(broker -> replicaOf(broker, group).stream())
+        .filter(replica -> !replica.equals(asking.reader()))
+        .toList();
   }
 
   /** Returns what the brokers of this process hold of a topic, or of all topics. */

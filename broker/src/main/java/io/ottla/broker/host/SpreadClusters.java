@@ -11,11 +11,10 @@ import io.ottla.broker.node.NodeAddress;
 import io.ottla.broker.node.Nodes;
 import io.ottla.broker.node.OwnBrokers;
 import io.ottla.broker.port.KafkaPorts;
+import io.ottla.broker.store.SegmentSource;
 import io.ottla.broker.upkeep.Nudge;
-import io.ottla.log.segment.BatchPlace;
 import io.ottla.metadata.ClusterIdentity;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -64,7 +63,7 @@ final class SpreadClusters implements OwnBrokers, AutoCloseable {
                 withId(clusterId)
                     .map(cluster -> cluster.places().heldHere(topicId))
                     .orElse(List.of()),
-            this::batchAt);
+            this::replica);
     Loop.on(Thread.ofVirtual(), "spread-clusters", this::turn).start();
   }
 
@@ -133,12 +132,10 @@ final class SpreadClusters implements OwnBrokers, AutoCloseable {
         .orElse("the node does not have the cluster yet");
   }
 
-  private Optional<ByteBuffer> batchAt(
-      UUID clusterId, UUID topicId, int partition, BatchPlace place) throws IOException {
-    Optional<Cluster> cluster = withId(clusterId);
-    return cluster.isEmpty()
-        ? Optional.empty()
-        : cluster.get().places().batchHere(topicId, partition, place);
+  private Optional<SegmentSource> replica(UUID clusterId, int group) {
+    return withId(clusterId)
+        .map(Cluster::places)
+        .flatMap(places -> places.replicaOf(places.here().getFirst(), group));
   }
 
   private Optional<Cluster> withId(UUID id) {

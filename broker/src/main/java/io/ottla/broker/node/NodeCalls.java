@@ -1,11 +1,14 @@
 package io.ottla.broker.node;
 
 import io.ottla.peer.Frame;
+import io.ottla.peer.PeerClient;
 import io.ottla.peer.PeerConnection;
 import io.ottla.peer.PeerService;
 import io.ottla.peer.PeerTls;
+import io.ottla.peer.RefusedException;
 import io.ottla.replication.group.ReplicationGroup;
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
@@ -26,6 +29,7 @@ final class NodeCalls implements PeerService {
   private final NodeWatch watch;
   private final Optional<PeerTls> tls;
   private final Map<Integer, Answerer> answerers = new ConcurrentHashMap<>();
+  private final Map<Integer, PeerClient> readers = new ConcurrentHashMap<>();
 
   /**
    * Creates the calls of this node.
@@ -50,7 +54,11 @@ final class NodeCalls implements PeerService {
     /** Asks a node what its broker of a cluster holds. */
     EXTENTS(5),
     /** Asks a node for a whole batch, to mend a damaged one. */
-    BATCH(6);
+    BATCH(6),
+    /** Asks a node for the segments of a partition. */
+    LAYOUT(16),
+    /** Asks a node for the digest of a segment. */
+    DIGEST(17);
 
     private final int kind;
 
@@ -75,14 +83,46 @@ final class NodeCalls implements PeerService {
    * @throws IOException if the node does not answer, and at once if it has not been heard lately
    */
   <T extends Record> T ask(int node, Call call, Record request, Class<T> type) throws IOException {
-    if (watch.member(node).isEmpty()) {
-      throw new IOException("node " + node + " is not there");
-    }
+    requireHeard(node);
     try (PeerConnection connection =
         PeerConnection.open(watch.addressOf(node), tls, NAME, CONNECT_LIMIT)) {
       Frame answer = connection.call(call.frame(NodeJson.write(request)), CALL_LIMIT);
       return NodeJson.read(answer.body(), type);
     }
+  }
+
+  /**
+   * Asks another node for something that changes nothing. Such calls come by the thousand, so their
+   * connections are kept. A kept connection may have ended since, and then the call is repeated.
+   *
+   * @throws IOException as {@link #ask} does
+   */
+  <T extends Record> T read(int node, Call call, Record request, Class<T> type, Duration limit)
+      throws IOException {
+    requireHeard(node);
+    PeerClient client =
+        readers.computeIfAbsent(node, _ -> new PeerClient(() -> watch.addressOf(node), tls, NAME));
+    byte[] body = NodeJson.write(request);
+    Frame answer;
+    try {
+      answer = client.call(call.frame(body), limit);
+    } catch (RefusedException | SocketTimeoutException e) {
+      throw e;
+    } catch (IOException e) {
+      answer = client.call(call.frame(body), limit);
+    }
+    return NodeJson.read(answer.body(), type);
+  }
+
+  private void requireHeard(int node) throws IOException {
+    if (watch.member(node).isEmpty()) {
+      throw new IOException("node " + node + " is not there");
+    }
+  }
+
+  /** Closes the connections that are kept. */
+  void close() {
+    readers.values().forEach(PeerClient::close);
   }
 
   /** Answers calls of this kind from now on. */

@@ -478,6 +478,7 @@ public final class Nodes implements AutoCloseable {
     group().close();
     watch.close();
     links.forEach(NodeLinks::close);
+    calls.close();
     server.close();
   }
 }

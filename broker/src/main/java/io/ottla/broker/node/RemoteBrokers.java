@@ -1,10 +1,14 @@
 package io.ottla.broker.node;
 
 import io.ottla.broker.node.PartitionExtents.Held;
+import io.ottla.broker.store.SegmentSource;
+import io.ottla.broker.store.SegmentSource.Layout;
 import io.ottla.log.segment.BatchPlace;
+import io.ottla.log.segment.SegmentDigest;
+import io.ottla.log.segment.SegmentSummary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.Base64;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -14,6 +18,14 @@ import org.slf4j.LoggerFactory;
 /** The brokers of the other nodes, and what those may ask of the brokers here. Thread-safe. */
 public final class RemoteBrokers {
   private static final Logger LOG = LoggerFactory.getLogger(RemoteBrokers.class);
+
+  /**
+   * The time for a batch or a layout. A reader may wait for it, and another node may be quicker.
+   */
+  private static final Duration READ_LIMIT = Duration.ofSeconds(5);
+
+  /** The time for a digest, for which a node reads a whole segment. */
+  private static final Duration DIGEST_LIMIT = Duration.ofMinutes(1);
 
   private final NodeCalls calls;
 
@@ -29,27 +41,28 @@ public final class RemoteBrokers {
 
   private record ExtentsReply(List<Held> held) {}
 
-  private record BatchRequest(UUID clusterId, UUID topicId, int partition, BatchPlace place) {}
+  private record Partition(UUID clusterId, int group, UUID topicId, int number) {}
 
-  /**
-   * The answer to a {@link BatchRequest}.
-   *
-   * @param base64 the batch; empty if there is none
-   */
-  private record BatchReply(String base64) {}
+  private record BatchRequest(Partition partition, BatchPlace place) {}
 
-  /** Lets other nodes control the brokers here, see what they hold, and copy batches. */
-  public void serve(BrokerControl control, PartitionExtents extents, PartitionBatches batches) {
-    calls.answer(
-        NodeCalls.Call.BATCH,
-        request -> {
-          BatchRequest wanted = NodeJson.read(request, BatchRequest.class);
-          return new BatchReply(
-              batches
-                  .batchAt(wanted.clusterId(), wanted.topicId(), wanted.partition(), wanted.place())
-                  .map(RemoteBrokers::base64)
-                  .orElse(""));
-        });
+  private record BatchReply(Optional<ByteBuffer> batch) {}
+
+  private record LayoutReply(Optional<Layout> layout) {}
+
+  private record DigestRequest(Partition partition, SegmentSummary upTo) {}
+
+  private record DigestReply(Optional<SegmentDigest> digest) {}
+
+  /** Finds the replicas of the brokers here. Thread-safe. */
+  @FunctionalInterface
+  public interface OwnReplicas {
+    /** Returns the replica of a data group; empty if its broker does not run. */
+    Optional<SegmentSource> find(UUID clusterId, int group);
+  }
+
+  /** Lets other nodes control the brokers here, see what they hold, and read their segments. */
+  public void serve(BrokerControl control, PartitionExtents extents, OwnReplicas replicas) {
+    serveSegments(replicas);
     calls.answer(
         NodeCalls.Call.CONTROL,
         request -> {
@@ -62,6 +75,37 @@ public final class RemoteBrokers {
           ExtentsRequest wanted = NodeJson.read(request, ExtentsRequest.class);
           return new ExtentsReply(extents.held(wanted.clusterId(), wanted.topicId()));
         });
+  }
+
+  private void serveSegments(OwnReplicas replicas) {
+    calls.answer(
+        NodeCalls.Call.BATCH,
+        request -> {
+          BatchRequest wanted = NodeJson.read(request, BatchRequest.class);
+          Partition of = wanted.partition();
+          return new BatchReply(
+              own(replicas, of).batchAt(of.topicId(), of.number(), wanted.place()));
+        });
+    calls.answer(
+        NodeCalls.Call.LAYOUT,
+        request -> {
+          Partition of = NodeJson.read(request, Partition.class);
+          return new LayoutReply(own(replicas, of).layout(of.topicId(), of.number()));
+        });
+    calls.answer(
+        NodeCalls.Call.DIGEST,
+        request -> {
+          DigestRequest wanted = NodeJson.read(request, DigestRequest.class);
+          Partition of = wanted.partition();
+          return new DigestReply(
+              own(replicas, of).digest(of.topicId(), of.number(), wanted.upTo()));
+        });
+  }
+
+  private static SegmentSource own(OwnReplicas replicas, Partition partition) throws IOException {
+    return replicas
+        .find(partition.clusterId(), partition.group())
+        .orElseThrow(() -> new IOException("the replica does not run"));
   }
 
   /**
@@ -83,28 +127,35 @@ public final class RemoteBrokers {
     }
   }
 
-  private static String base64(ByteBuffer batch) {
-    byte[] bytes = new byte[batch.remaining()];
-    batch.duplicate().get(bytes);
-    return Base64.getEncoder().encodeToString(bytes);
-  }
+  /** Returns the replica of a data group on another node. Nothing is asked before it is used. */
+  public SegmentSource replica(int node, UUID clusterId, int group) {
+    return new SegmentSource() {
+      @Override
+      public Optional<ByteBuffer> batchAt(UUID topicId, int partition, BatchPlace place)
+          throws IOException {
+        var request = new BatchRequest(new Partition(clusterId, group, topicId, partition), place);
+        return calls
+            .read(node, NodeCalls.Call.BATCH, request, BatchReply.class, READ_LIMIT)
+            .batch();
+      }
 
-  /**
-   * Returns a whole batch that the broker of another node has; empty if it does not have it.
-   *
-   * @throws IOException if the node does not answer
-   */
-  public Optional<ByteBuffer> batchAt(
-      int node, UUID clusterId, UUID topicId, int partition, BatchPlace place) throws IOException {
-    var request = new BatchRequest(clusterId, topicId, partition, place);
-    String base64 = calls.ask(node, NodeCalls.Call.BATCH, request, BatchReply.class).base64();
-    try {
-      return Optional.of(base64)
-          .filter(text -> !text.isEmpty())
-          .map(text -> ByteBuffer.wrap(Base64.getDecoder().decode(text)));
-    } catch (IllegalArgumentException e) {
-      throw new IOException("node " + node + " sent no batch", e);
-    }
+      @Override
+      public Optional<Layout> layout(UUID topicId, int partition) throws IOException {
+        var request = new Partition(clusterId, group, topicId, partition);
+        return calls
+            .read(node, NodeCalls.Call.LAYOUT, request, LayoutReply.class, READ_LIMIT)
+            .layout();
+      }
+
+      @Override
+      public Optional<SegmentDigest> digest(UUID topicId, int partition, SegmentSummary upTo)
+          throws IOException {
+        var request = new DigestRequest(new Partition(clusterId, group, topicId, partition), upTo);
+        return calls
+            .read(node, NodeCalls.Call.DIGEST, request, DigestReply.class, DIGEST_LIMIT)
+            .digest();
+      }
+    };
   }
 
   /** Returns what the broker of another node holds; nothing if the node does not answer. */

@@ -9,5 +9,5 @@ public interface OtherReplicas {
   OtherReplicas NONE = _ -> List.of();
 
   /** Returns the replicas that may be reached now, except the asking one. */
-  List<BatchSource> besides(PartitionStore asking);
+  List<SegmentSource> besides(PartitionStore asking);
 }

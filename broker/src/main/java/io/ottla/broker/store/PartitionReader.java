@@ -2,7 +2,6 @@ package io.ottla.broker.store;
 
 import io.ottla.log.segment.EpochHistory;
 import io.ottla.log.segment.ReadTarget;
-import io.ottla.log.segment.SegmentDigest;
 import io.ottla.log.segment.SegmentSummary;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -12,12 +11,12 @@ import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
- * Reads the partitions of one replica of a data group. This is also how a broker reads from another
- * broker. Everything that a reader returns is committed. Thread-safe. An {@link IOException} means
- * that this replica cannot answer now, since its broker stops or its disk fails. It never means
- * that a record is missing.
+ * Reads the partitions of one replica of a data group. The replica is in this process. Everything
+ * that a reader returns is committed. Thread-safe. An {@link IOException} means that this replica
+ * cannot answer now, since its broker stops or its disk fails. It never means that a record is
+ * missing.
  */
-public interface PartitionReader extends BatchSource {
+public interface PartitionReader extends SegmentSource {
   /**
    * Reads record batches from {@code offset} on.
    *
@@ -81,12 +80,14 @@ public interface PartitionReader extends BatchSource {
    */
   List<SegmentSummary> segments(UUID topicId, int partition);
 
-  /**
-   * Returns a digest of a segment's file up to the size in {@code upTo}, and the damage in that
-   * part. Returns empty if this replica has no such segment, or less of it.
-   */
-  Optional<SegmentDigest> digest(UUID topicId, int partition, SegmentSummary upTo)
-      throws IOException;
+  @Override
+  default Optional<Layout> layout(UUID topicId, int partition) {
+    Optional<Extent> extent = extent(topicId, partition);
+    List<SegmentSummary> segments = segments(topicId, partition);
+    return extent
+        .filter(_ -> !segments.isEmpty())
+        .map(e -> new Layout(e.directory().toString(), e.startOffset(), e.endOffset(), segments));
+  }
 
   /**
    * Returns the narrowest known damage that holds an offset; empty if there is none. A read that

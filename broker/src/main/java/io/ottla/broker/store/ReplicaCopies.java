@@ -20,7 +20,7 @@ record ReplicaCopies(PartitionStore asking, OtherReplicas others, UUID topicId, 
 
   @Override
   public Optional<ByteBuffer> find(BatchPlace place, Predicate<ByteBuffer> isRight) {
-    for (BatchSource other : others.besides(asking)) {
+    for (SegmentSource other : others.besides(asking)) {
       try {
         Optional<ByteBuffer> copy = other.batchAt(topicId, partition, place);
         if (copy.isPresent() && isRight.test(copy.get())) {

@@ -3,15 +3,14 @@ package io.ottla.broker.check;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.broker.check.ClusterCheck.PartitionCheck;
-import io.ottla.broker.store.PartitionReader;
-import io.ottla.broker.store.PartitionReader.Extent;
+import io.ottla.broker.store.SegmentSource;
+import io.ottla.log.segment.BatchPlace;
 import io.ottla.log.segment.SegmentDigest;
 import io.ottla.log.segment.SegmentSummary;
 import io.ottla.metadata.Topic;
 import io.ottla.metadata.TopicConfig;
 import java.io.IOException;
-import java.lang.reflect.Proxy;
-import java.nio.file.Path;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,33 +27,39 @@ class PartitionComparisonTest {
     SegmentDigest of(SegmentSummary segment) throws IOException;
   }
 
-  private static Optional<PartitionReader> reader(Digests digests) {
-    Object proxy =
-        Proxy.newProxyInstance(
-            PartitionReader.class.getClassLoader(),
-            new Class<?>[] {PartitionReader.class},
-            (_, method, arguments) ->
-                switch (method.getName()) {
-                  case "extent" -> Optional.of(new Extent(0, 30, 300, Path.of("topics/t-0")));
-                  case "segments" -> List.of(SEGMENT);
-                  case "digest" -> Optional.of(digests.of((SegmentSummary) arguments[2]));
-                  default -> throw new AssertionError(method);
-                });
-    return Optional.of((PartitionReader) proxy);
+  private static Optional<SegmentSource> reader(Digests digests) {
+    return Optional.of(
+        new SegmentSource() {
+          @Override
+          public Optional<ByteBuffer> batchAt(UUID topicId, int partition, BatchPlace place) {
+            throw new AssertionError("a comparison copies nothing");
+          }
+
+          @Override
+          public Optional<Layout> layout(UUID topicId, int partition) {
+            return Optional.of(new Layout("topics/t-0", 0, 30, List.of(SEGMENT)));
+          }
+
+          @Override
+          public Optional<SegmentDigest> digest(UUID topicId, int partition, SegmentSummary upTo)
+              throws IOException {
+            return Optional.of(digests.of(upTo));
+          }
+        });
   }
 
-  private static Optional<PartitionReader> whole() {
+  private static Optional<SegmentSource> whole() {
     return reader(segment -> new SegmentDigest("a", segment.sizeBytes(), List.of()));
   }
 
-  private static Optional<PartitionReader> failing() {
+  private static Optional<SegmentSource> failing() {
     return reader(
         _ -> {
           throw new IOException("Input/output error");
         });
   }
 
-  private static PartitionCheck compare(Map<Integer, Optional<PartitionReader>> readers) {
+  private static PartitionCheck compare(Map<Integer, Optional<SegmentSource>> readers) {
     PartitionComparison comparison = new PartitionComparison(TOPIC, 0, readers);
     assertThat(comparison.run(0, () -> false)).isEmpty();
     return comparison.result();

@@ -270,7 +270,7 @@ class PartitionStoreTest {
     assertThatThrownBy(
             () -> apply(new Compact(LIKED, 0, new Compaction(0, to, Compression.NONE, everything))))
         .isInstanceOf(LostReplicaException.class)
-        .hasMessageContaining(file.toString());
+        .hasMessageContaining(file.getParent().getFileName() + "/" + file.getFileName());
   }
 
   @Test

@@ -2273,7 +2273,7 @@ components:
     Failed:
       description: |
         - `cluster_damaged`: the cluster is not served; `detail` says what is broken.
-        - `damaged_record`: no replica has an undamaged copy of these events; other offsets can be read.
+        - `damaged_record`: no replica that can be reached has an undamaged copy of these events; other offsets can be read.
         - `internal_error`: the server failed; its log says why.
       content:
         application/problem+json:

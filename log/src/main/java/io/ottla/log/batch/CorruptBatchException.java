@@ -28,10 +28,14 @@ public sealed class CorruptBatchException extends IOException {
     this.positionBytes = positionBytes;
   }
 
-  /** Returns an exception with the same fact and the place where the bytes are stored. */
+  /**
+   * Returns an exception with the same fact and the place where the bytes are stored. Clients get
+   * the message, so it names only the file and its partition's directory.
+   */
   public CorruptBatchException at(Path file, long positionBytes) {
+    Path shown = file.subpath(Math.max(0, file.getNameCount() - 2), file.getNameCount());
     return new CorruptBatchException(
-        "damaged batch: file=%s positionBytes=%d: %s".formatted(file, positionBytes, getMessage()),
+        "damaged batch: file=%s positionBytes=%d: %s".formatted(shown, positionBytes, getMessage()),
         this,
         positionBytes);
   }
