@@ -52,9 +52,11 @@ import io.ottla.broker.read.BatchReader;
 import io.ottla.broker.search.SearchEvents;
 import io.ottla.broker.serve.Permit;
 import io.ottla.broker.serve.PermittedDirectory;
+import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.broker.stream.StreamEvents;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -136,6 +138,11 @@ public record UseCases(
             new StreamEvents(deployment, coordinators, batches),
             new CommitOffsets(deployment, coordinators))
         .useCases(Rights.ALL);
+  }
+
+  /** Returns the clusters that this process serves, whoever calls. */
+  public List<ServingCluster> servedClusters() {
+    return foundation.deployment().clusters();
   }
 
   /** Returns the nodes over which the deployment is spread; empty if there is only this one. */

@@ -1,10 +1,13 @@
 package io.ottla.metadata;
 
+import io.ottla.metadata.MetadataCommand.AbandonRestore;
 import io.ottla.metadata.MetadataCommand.AllocateProducerIds;
 import io.ottla.metadata.MetadataCommand.AlterTopic;
+import io.ottla.metadata.MetadataCommand.BeginRestore;
 import io.ottla.metadata.MetadataCommand.CreateTopic;
 import io.ottla.metadata.MetadataCommand.DeleteTopic;
 import io.ottla.metadata.MetadataCommand.ExpireProducers;
+import io.ottla.metadata.MetadataCommand.FinishRestore;
 import io.ottla.metadata.MetadataCommand.ForgetConsumer;
 import io.ottla.metadata.MetadataCommand.InitializeCluster;
 import io.ottla.metadata.MetadataCommand.RegisterConsumer;
@@ -101,6 +104,13 @@ public final class ClusterMetadata implements ReplicatedState {
       case AllocateProducerIds allocate -> allocateProducerIds(view, identity, allocate.count());
       case ExpireProducers expire ->
           new Step(view.withoutProducers(expire.ids()), new MetadataResult.ProducersExpired());
+      case BeginRestore begin ->
+          new Step(view.withRestoring(begin.topics()), new MetadataResult.RestoreBegun());
+      case FinishRestore finish -> finishRestore(view, finish.topicIds());
+      case AbandonRestore abandon ->
+          new Step(
+              view.restoring(abandon.topicId()).isPresent() ? view.withRestoring(List.of()) : view,
+              new MetadataResult.RestoreAbandoned());
       case RestoreTopics restore -> restoreTopics(view, restore.topics());
       case SkipIds skip ->
           new Step(
@@ -147,6 +157,17 @@ public final class ClusterMetadata implements ReplicatedState {
 
   private static boolean isSame(Topic topic, UUID id, String name) {
     return topic.id().equals(id) && topic.name().equals(name);
+  }
+
+  private static Step finishRestore(ClusterView view, List<UUID> ids) {
+    if (ids.stream().anyMatch(id -> view.topic(id).isPresent())) {
+      return new Step(view, new MetadataResult.TopicsRestored());
+    }
+    List<Topic> topics = ids.stream().flatMap(id -> view.restoring(id).stream()).toList();
+    if (topics.isEmpty() || topics.size() < ids.size()) {
+      return new Step(view, new MetadataResult.RestoreAbandoned());
+    }
+    return restoreTopics(view.withRestoring(List.of()), topics);
   }
 
   private static Step restoreTopics(ClusterView view, List<Topic> topics) {

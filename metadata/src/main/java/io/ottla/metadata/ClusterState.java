@@ -1,5 +1,8 @@
 package io.ottla.metadata;
 
+import static com.fasterxml.jackson.annotation.OptBoolean.TRUE;
+
+import com.fasterxml.jackson.annotation.JacksonInject;
 import java.util.List;
 import java.util.Optional;
 
@@ -11,6 +14,7 @@ import java.util.Optional;
  * @param producersRegistered the number of producer ids ever given: the last one's counter
  * @param partitionsPlaced the number of partitions of users' topics that were ever given to a data
  *     group; it decides which group gets the next one
+ * @param restoring the topics of the open restore
  */
 record ClusterState(
     long appliedIndex,
@@ -20,4 +24,5 @@ record ClusterState(
     long partitionsPlaced,
     List<Topic> topics,
     List<Consumer> consumers,
-    List<Producer> producers) {}
+    List<Producer> producers,
+    @JacksonInject(value = MetadataCodec.NO_ELEMENTS, useInput = TRUE) List<Topic> restoring) {}

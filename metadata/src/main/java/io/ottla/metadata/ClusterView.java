@@ -19,7 +19,7 @@ public final class ClusterView {
           0,
           Optional.empty(),
           new Counters(0, 0, 0),
-          new Topics(TreePMap.empty(), TreePMap.empty()),
+          new Topics(TreePMap.empty(), TreePMap.empty(), TreePMap.empty()),
           TreePMap.empty(),
           TreePMap.empty());
 
@@ -67,13 +67,14 @@ public final class ClusterView {
     }
   }
 
-  private record Topics(TreePMap<String, Topic> byName, TreePMap<UUID, Topic> byId) {
+  private record Topics(
+      TreePMap<String, Topic> byName, TreePMap<UUID, Topic> byId, TreePMap<UUID, Topic> restoring) {
     Topics with(Topic topic) {
-      return new Topics(byName.plus(topic.name(), topic), byId.plus(topic.id(), topic));
+      return new Topics(byName.plus(topic.name(), topic), byId.plus(topic.id(), topic), restoring);
     }
 
     Topics without(Topic topic) {
-      return new Topics(byName.minus(topic.name()), byId.minus(topic.id()));
+      return new Topics(byName.minus(topic.name()), byId.minus(topic.id()), restoring);
     }
   }
 
@@ -105,6 +106,19 @@ public final class ClusterView {
   /** All topics, including internal ones, ordered by name. */
   public Collection<Topic> topics() {
     return topics.byName.values();
+  }
+
+  /**
+   * The topics of the restore that is open, ordered by id. No client sees them, but the data groups
+   * keep their partitions and commits.
+   */
+  public Collection<Topic> restoring() {
+    return topics.restoring.values();
+  }
+
+  /** Returns the topic with this id, if the open restore has it. */
+  public Optional<Topic> restoring(UUID id) {
+    return Optional.ofNullable(topics.restoring.get(id));
   }
 
   /** Returns the consumer with this id, if there is one. */
@@ -173,6 +187,15 @@ public final class ClusterView {
         appliedIndex, identity, counters, topics.without(topic), consumers, producers);
   }
 
+  ClusterView withRestoring(List<Topic> restoring) {
+    TreePMap<UUID, Topic> byId = TreePMap.empty();
+    for (Topic topic : restoring) {
+      byId = byId.plus(topic.id(), topic);
+    }
+    Topics next = new Topics(topics.byName, topics.byId, byId);
+    return new ClusterView(appliedIndex, identity, counters, next, consumers, producers);
+  }
+
   ClusterView with(Consumer consumer) {
     return new ClusterView(
         appliedIndex,
@@ -213,13 +236,15 @@ public final class ClusterView {
         counters.partitionsPlaced,
         List.copyOf(topics()),
         List.copyOf(consumers()),
-        List.copyOf(producers()));
+        List.copyOf(producers()),
+        List.copyOf(restoring()));
   }
 
   static ClusterView of(ClusterState state) {
     ClusterView view =
         EMPTY
             .at(state.appliedIndex())
+            .withRestoring(state.restoring())
             .with(
                 new Counters(
                     state.consumersRegistered(),

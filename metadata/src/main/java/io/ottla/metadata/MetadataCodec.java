@@ -4,9 +4,12 @@ import com.fasterxml.jackson.annotation.JsonValue;
 import io.ottla.log.batch.Compression;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.InjectableValues;
 import tools.jackson.databind.PropertyNamingStrategies;
 import tools.jackson.databind.cfg.EnumFeature;
 import tools.jackson.databind.json.JsonMapper;
@@ -30,10 +33,13 @@ import tools.jackson.databind.json.JsonMapper;
  *
  * Decoding is strict. Another version, an unknown kind or field, a missing or mistyped field, or
  * bytes behind the end cause an {@code IOException}. A replica that skipped such an entry would
- * differ from the others for ever, so it must fail instead.
+ * differ from the others for ever, so it must fail instead. Only fields with {@code @JacksonInject}
+ * may be missing.
  */
 public final class MetadataCodec {
   private static final byte VERSION = 1;
+
+  static final String NO_ELEMENTS = "no elements";
 
   /** Writes and reads a codec by the text that settings use. */
   private interface CompressionText {
@@ -44,6 +50,7 @@ public final class MetadataCodec {
   private static final JsonMapper JSON =
       JsonMapper.builder()
           .addMixIn(Compression.class, CompressionText.class)
+          .injectableValues(new InjectableValues.Std(Map.of(NO_ELEMENTS, List.of())))
           .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
           .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
           .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)

@@ -29,6 +29,9 @@ import java.util.UUID;
       value = MetadataCommand.AllocateProducerIds.class),
   @JsonSubTypes.Type(name = "expire_producers", value = MetadataCommand.ExpireProducers.class),
   @JsonSubTypes.Type(name = "restore_topics", value = MetadataCommand.RestoreTopics.class),
+  @JsonSubTypes.Type(name = "begin_restore", value = MetadataCommand.BeginRestore.class),
+  @JsonSubTypes.Type(name = "finish_restore", value = MetadataCommand.FinishRestore.class),
+  @JsonSubTypes.Type(name = "abandon_restore", value = MetadataCommand.AbandonRestore.class),
   @JsonSubTypes.Type(name = "skip_ids", value = MetadataCommand.SkipIds.class)
 })
 public sealed interface MetadataCommand {
@@ -133,19 +136,43 @@ public sealed interface MetadataCommand {
   }
 
   /**
-   * Makes topics visible whose partitions the data groups already have, all together or none. A
-   * command with the same topics repeats the same restore.
+   * Announces the topics of a restore, before the data groups get their partitions. They are in
+   * {@link ClusterView#restoring} from then on. A restore that is still open is abandoned.
    *
    * @param topics topics with fresh ids; the caller has chosen their data groups
    */
-  record RestoreTopics(List<Topic> topics) implements MetadataCommand {
-    public RestoreTopics {
+  record BeginRestore(List<Topic> topics) implements MetadataCommand {
+    public BeginRestore {
       topics = List.copyOf(topics);
       for (Topic topic : topics) {
         if (topic.internal()) {
           throw new IllegalArgumentException("not the name of a user's topic: " + topic.name());
         }
       }
+    }
+  }
+
+  /**
+   * Makes these topics of the open restore visible, all together or none, and ends the restore. It
+   * is refused if the restore was abandoned. Repeating it is harmless.
+   */
+  record FinishRestore(List<UUID> topicIds) implements MetadataCommand {
+    public FinishRestore {
+      topicIds = List.copyOf(topicIds);
+    }
+  }
+
+  /** Ends the restore that has this topic, so that none of its topics can become visible. */
+  record AbandonRestore(UUID topicId) implements MetadataCommand {
+    public AbandonRestore {
+      Objects.requireNonNull(topicId, "topicId");
+    }
+  }
+
+  /** Makes topics visible that were not announced. Only journals of earlier builds have this. */
+  record RestoreTopics(List<Topic> topics) implements MetadataCommand {
+    public RestoreTopics {
+      topics = List.copyOf(topics);
     }
   }
 

@@ -24,6 +24,8 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
       name = "producer_ids_exhausted",
       value = MetadataResult.ProducerIdsExhausted.class),
   @JsonSubTypes.Type(name = "producers_expired", value = MetadataResult.ProducersExpired.class),
+  @JsonSubTypes.Type(name = "restore_begun", value = MetadataResult.RestoreBegun.class),
+  @JsonSubTypes.Type(name = "restore_abandoned", value = MetadataResult.RestoreAbandoned.class),
   @JsonSubTypes.Type(name = "topics_restored", value = MetadataResult.TopicsRestored.class),
   @JsonSubTypes.Type(name = "ids_skipped", value = MetadataResult.IdsSkipped.class),
   @JsonSubTypes.Type(name = "not_initialized", value = MetadataResult.NotInitialized.class)
@@ -77,6 +79,12 @@ public sealed interface MetadataResult {
 
   /** The producers are not known any more. */
   record ProducersExpired() implements MetadataResult {}
+
+  /** The topics of a restore are announced. */
+  record RestoreBegun() implements MetadataResult {}
+
+  /** The restore is not open, and this command has made no topic visible. */
+  record RestoreAbandoned() implements MetadataResult {}
 
   /** All topics of a restore are visible. */
   record TopicsRestored() implements MetadataResult {}

@@ -45,6 +45,8 @@ class ClusterMetadataRandomTest {
     private long consumers;
     private long producers;
     private int cursor;
+    private final List<List<Topic>> announced = new ArrayList<>();
+    private List<Topic> open = List.of();
     private final Map<String, UUID> ids = new TreeMap<>();
     private final Map<String, List<Integer>> groups = new HashMap<>();
     private final Map<String, TopicConfig> configs = new HashMap<>();
@@ -93,7 +95,16 @@ class ClusterMetadataRandomTest {
       String name = NAMES.get(random.nextInt(NAMES.size()));
       UUID known = ids.getOrDefault(name, new UUID(0, 0));
       int partitions = 1 + random.nextInt(12);
-      return switch (random.nextInt(13)) {
+      return switch (random.nextInt(18)) {
+        case 13, 14 ->
+            new MetadataCommand.BeginRestore(
+                List.of(
+                    restorable(name, freshId()),
+                    restorable(NAMES.get(random.nextInt(NAMES.size())), freshId())));
+        case 15, 16 ->
+            new MetadataCommand.FinishRestore(
+                someAnnounced().stream().map(Topic::id).limit(1 + random.nextInt(2)).toList());
+        case 17 -> new MetadataCommand.AbandonRestore(someAnnounced().getLast().id());
         case 11 -> new MetadataCommand.AllocateProducerIds(1 + random.nextInt(9));
         case 0 -> new MetadataCommand.InitializeCluster(identity);
         case 1, 2 -> new MetadataCommand.CreateTopic(freshId(), name, partitions, randomConfig());
@@ -116,6 +127,13 @@ class ClusterMetadataRandomTest {
         case 10 -> new MetadataCommand.SkipIds(random.nextInt(40), random.nextInt(40));
         default -> new MetadataCommand.RegisterProducer("p-" + name);
       };
+    }
+
+    /** Returns the topics of the newest restore or of the one before, whatever became of them. */
+    private List<Topic> someAnnounced() {
+      return announced.isEmpty()
+          ? List.of(restorable("a", freshId()))
+          : announced.get(Math.max(0, announced.size() - 1 - random.nextInt(4) / 3));
     }
 
     private Topic restorable(String name, UUID id) {
@@ -177,6 +195,18 @@ class ClusterMetadataRandomTest {
           producers += allocate.count();
           yield new MetadataResult.ProducerIdsAllocated(first);
         }
+        case MetadataCommand.BeginRestore begin -> {
+          open = begin.topics();
+          announced.add(open);
+          yield new MetadataResult.RestoreBegun();
+        }
+        case MetadataCommand.FinishRestore finish -> finish(finish.topicIds());
+        case MetadataCommand.AbandonRestore abandon -> {
+          if (open.stream().anyMatch(topic -> topic.id().equals(abandon.topicId()))) {
+            open = List.of();
+          }
+          yield new MetadataResult.RestoreAbandoned();
+        }
         case MetadataCommand.RestoreTopics restore -> restore(restore.topics());
         case MetadataCommand.SkipIds skip -> {
           consumers = Math.max(consumers, skip.consumers());
@@ -204,6 +234,17 @@ class ClusterMetadataRandomTest {
       groups.put(name, new ArrayList<>());
       grow(name, command.partitions());
       return new MetadataResult.TopicCreated(topic(name));
+    }
+
+    private MetadataResult finish(List<UUID> wanted) {
+      List<Topic> topics = open.stream().filter(topic -> wanted.contains(topic.id())).toList();
+      if (topics.isEmpty()) {
+        return wanted.stream().anyMatch(ids::containsValue)
+            ? new MetadataResult.TopicsRestored()
+            : new MetadataResult.RestoreAbandoned();
+      }
+      open = List.of();
+      return restore(topics);
     }
 
     private MetadataResult restore(List<Topic> restored) {
@@ -277,6 +318,7 @@ class ClusterMetadataRandomTest {
     private void check(ClusterView view, long index, String where) {
       assertThat(view.appliedIndex()).as(where).isEqualTo(index);
       assertThat(view.identity().isPresent()).as(where).isEqualTo(initialized);
+      assertThat(view.restoring()).as(where).containsExactlyInAnyOrderElementsOf(open);
       List<Topic> users = view.topics().stream().filter(topic -> !topic.internal()).toList();
       assertThat(users).as(where).isEqualTo(ids.keySet().stream().map(this::topic).toList());
       for (Topic topic : users) {

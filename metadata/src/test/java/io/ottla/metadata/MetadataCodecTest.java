@@ -37,7 +37,10 @@ class MetadataCodecTest {
         new MetadataCommand.ExpireProducers(List.of(12L, 1L << 40)),
         new MetadataCommand.RestoreTopics(List.of(TOPIC)),
         new MetadataCommand.SkipIds(7, 9),
-        new MetadataCommand.AllocateProducerIds(100));
+        new MetadataCommand.AllocateProducerIds(100),
+        new MetadataCommand.BeginRestore(List.of()),
+        new MetadataCommand.FinishRestore(List.of(ID)),
+        new MetadataCommand.AbandonRestore(ID));
   }
 
   static List<MetadataResult> results() {
@@ -54,6 +57,8 @@ class MetadataCodecTest {
         new MetadataResult.ConsumerForgotten(),
         new MetadataResult.ProducerRegistered(new Producer(12, "web-1", 17)),
         new MetadataResult.ProducersExpired(),
+        new MetadataResult.RestoreBegun(),
+        new MetadataResult.RestoreAbandoned(),
         new MetadataResult.TopicsRestored(),
         new MetadataResult.IdsSkipped(),
         new MetadataResult.NotInitialized(),
@@ -119,7 +124,10 @@ class MetadataCodecTest {
             "compression":"zstd","cleanup_policy":"compact","max_record_bytes":1000},"created_at_ms":17}]}\
             """,
             "{\"kind\":\"skip_ids\",\"consumers\":7,\"producers\":9}",
-            "{\"kind\":\"allocate_producer_ids\",\"count\":100}");
+            "{\"kind\":\"allocate_producer_ids\",\"count\":100}",
+            "{\"kind\":\"begin_restore\",\"topics\":[]}",
+            "{\"kind\":\"finish_restore\",\"topic_ids\":[\"00000000-0000-0001-0000-000000000002\"]}",
+            "{\"kind\":\"abandon_restore\",\"topic_id\":\"00000000-0000-0001-0000-000000000002\"}");
   }
 
   /** The texts of settings are on disk, whatever their constants are called. */

@@ -20,6 +20,7 @@ import io.ottla.groups.decision.LogBounds;
 import io.ottla.groups.state.TopicPartition;
 import io.ottla.log.batch.RecordBatch;
 import io.ottla.log.batch.RecordBatches;
+import io.ottla.metadata.ClusterView;
 import io.ottla.metadata.MetadataCommand;
 import io.ottla.metadata.MetadataResult;
 import io.ottla.metadata.Topic;
@@ -33,6 +34,7 @@ import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,9 +45,10 @@ import org.slf4j.LoggerFactory;
  *
  * <h2>Always true</h2>
  *
- * Until {@link #publish}, the topics are in no view. They are in the cluster's list of topics that
- * are being restored, so their partitions stay. If the restore ends before, they leave that list,
- * and the reconciler drops the partitions. {@code publish} makes all topics visible by one entry.
+ * The metadata knows the topics before any group has their partitions, and no client sees them
+ * until {@link #publish}. Partitions are dropped only after the metadata has abandoned the restore,
+ * and then {@code publish} is refused. So the topics appear whole or not at all, wherever the lead
+ * goes meanwhile.
  *
  * <p>Used by one thread.
  */
@@ -70,9 +73,6 @@ final class Restoration implements BackupContent, AutoCloseable {
   /** The parts that exist once the heading is read. */
   private @Nullable Target target;
 
-  /** Whether the topics' entry may still be committed, so that their partitions must stay. */
-  private boolean undecided;
-
   private record Target(
       Cluster cluster,
       BackupHeading heading,
@@ -91,15 +91,17 @@ final class Restoration implements BackupContent, AutoCloseable {
   @Override
   public void heading(BackupHeading heading) throws IOException {
     Cluster cluster = cluster(heading.cluster());
+    skipIds(cluster, heading.cluster());
     RestorePlan plan = RestorePlan.of(cluster, heading, request);
     RestoreCommits commits = new RestoreCommits(cluster, coordinators);
     for (int i = 0; i < plan.topics().size(); i++) {
       BackupHeading.Topic from = heading.topics().get(i);
       plan.topics().get(i).ifPresent(topic -> addCommits(commits, from, topic));
     }
-    cluster.restoring().add(plan.restored());
     target =
         new Target(cluster, heading, plan, new RestoreEntries(cluster), commits, new HashSet<>());
+    cluster.restoredHere(true);
+    var _ = value(cluster.submit(new MetadataCommand.BeginRestore(plan.restored()), TIMEOUT));
     LOG.info("restore begins: cluster={} topics={}", cluster.name(), plan.restored().size());
   }
 
@@ -131,25 +133,30 @@ final class Restoration implements BackupContent, AutoCloseable {
         }
       }
     }
-    Cluster cluster =
-        value(
-            new CreateCluster(deployment)
-                .create(
-                    new CreateCluster.Request(
-                        name,
-                        OptionalInt.of(from.brokers()),
-                        Optional.empty(),
-                        OptionalInt.of(from.partitions()),
-                        OptionalDouble.of(from.retentionHours()),
-                        OptionalInt.empty()),
-                    OptionalInt.of(from.number())));
-    var _ =
-        value(
-            cluster.submit(
-                new MetadataCommand.SkipIds(
-                    skipped(from.consumersRegistered()), skipped(from.producersRegistered())),
-                TIMEOUT));
-    return cluster;
+    return value(
+        new CreateCluster(deployment)
+            .create(
+                new CreateCluster.Request(
+                    name,
+                    OptionalInt.of(from.brokers()),
+                    Optional.empty(),
+                    OptionalInt.of(from.partitions()),
+                    OptionalDouble.of(from.retentionHours()),
+                    OptionalInt.empty()),
+                OptionalInt.of(from.number())));
+  }
+
+  /**
+   * Leaves out the ids that the old cluster may have given. A cluster without users' topics may
+   * have been created for a restore that ended before this step.
+   */
+  private static void skipIds(Cluster cluster, BackupHeading.Cluster from) throws RefusedException {
+    if (cluster.view().topics().stream().allMatch(Topic::internal)) {
+      var skip =
+          new MetadataCommand.SkipIds(
+              skipped(from.consumersRegistered()), skipped(from.producersRegistered()));
+      var _ = value(cluster.submit(skip, TIMEOUT));
+    }
   }
 
   private static int skipped(long registered) {
@@ -240,8 +247,13 @@ final class Restoration implements BackupContent, AutoCloseable {
         published.add(topic.get());
       }
     }
+    for (Topic topic : published) {
+      target().entries().requireOpen(topic.id());
+    }
     long groups = target().commits().finish();
-    publish(published);
+    if (!published.isEmpty()) {
+      publish(published);
+    }
     Cluster cluster = target().cluster();
     LOG.info("restored: cluster={} topics={} groups={}", cluster.name(), published.size(), groups);
     return new RestoreBackup.Restored(
@@ -249,17 +261,10 @@ final class Restoration implements BackupContent, AutoCloseable {
   }
 
   private void publish(List<Topic> topics) throws RefusedException {
-    var command = new MetadataCommand.RestoreTopics(topics);
-    undecided = true;
-    long startNanos = System.nanoTime();
-    Answer<MetadataResult> answer = target().cluster().submit(command, TIMEOUT);
-    while (answer instanceof Answer.Refused<?>
-        && !Thread.currentThread().isInterrupted()
-        && System.nanoTime() - startNanos < PUBLISHING_PATIENCE.toNanos()) {
-      answer = target().cluster().submit(command, TIMEOUT);
+    MetadataResult result = finish(topics.stream().map(Topic::id).toList());
+    if (result instanceof MetadataResult.RestoreAbandoned) {
+      throw RestoreEntries.abandoned();
     }
-    MetadataResult result = value(answer);
-    undecided = false;
     if (result instanceof MetadataResult.TopicExists(Topic topic)) {
       throw new RefusedException(
           Refusal.of(
@@ -268,21 +273,33 @@ final class Restoration implements BackupContent, AutoCloseable {
     }
   }
 
-  /**
-   * Ends the restore. If it is not known whether the topics became visible, their partitions stay
-   * until the server is restarted, since an empty partition must never take their place.
-   */
+  /** Returns how the restore ends. If another node leads by now, the view tells what it decided. */
+  private MetadataResult finish(List<UUID> ids) throws RefusedException {
+    Cluster cluster = target().cluster();
+    long startNanos = System.nanoTime();
+    while (true) {
+      Answer<MetadataResult> answer =
+          cluster.submit(new MetadataCommand.FinishRestore(ids), TIMEOUT);
+      ClusterView view = cluster.view();
+      if (answer instanceof Answer.Refused<?> && view.restoring(ids.getFirst()).isEmpty()) {
+        return ids.stream().anyMatch(id -> view.topic(id).isPresent())
+            ? new MetadataResult.TopicsRestored()
+            : new MetadataResult.RestoreAbandoned();
+      }
+      if (answer instanceof Answer.Ok<?>
+          || Thread.currentThread().isInterrupted()
+          || System.nanoTime() - startNanos > PUBLISHING_PATIENCE.toNanos()) {
+        return value(answer);
+      }
+    }
+  }
+
+  /** Leaves a restore that is still open to the reconciler, which abandons it. */
   @Override
   public void close() {
     Target known = target;
-    if (known == null) {
-      return;
+    if (known != null) {
+      known.cluster().restoredHere(false);
     }
-    if (undecided) {
-      LOG.error("restore of unknown outcome: cluster={}", known.cluster().name());
-      return;
-    }
-    known.cluster().restoring().remove(known.plan().restored());
-    known.cluster().upkeep().reconciler().nudge();
   }
 }

@@ -14,6 +14,7 @@ import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 
 /**
  * Has a cluster's data groups apply the commands of a restore. These commands may be repeated, so
@@ -44,6 +45,7 @@ final class RestoreEntries {
     long startNanos = System.nanoTime();
     try (Waiter waiter = cluster.waiters().register(List.of(partition))) {
       while (true) {
+        requireOpen(partition.topicId());
         Optional<String> shortage = dataGroup.shortage();
         if (shortage.isPresent()) {
           throw new RefusedException(Refusal.diskFull(shortage.get()));
@@ -72,8 +74,27 @@ final class RestoreEntries {
     }
   }
 
+  /** Throws if the metadata has abandoned the restore of this topic. */
+  void requireOpen(UUID topicId) throws RefusedException {
+    if (cluster.view().restoring(topicId).isEmpty()) {
+      throw abandoned();
+    }
+  }
+
+  /** Returns the refusal of a restore that the metadata has abandoned. */
+  static RefusedException abandoned() {
+    return new RefusedException(
+        Refusal.of(
+            RefusalCode.NOT_READY,
+            "another node has led meanwhile, so nothing was restored: send the backup again"));
+  }
+
   /** Checks the invariant of a restore: each batch lies at its old offset. */
-  private static void requireDone(List<? extends DataCommand> commands, List<DataResult> results) {
+  private static void requireDone(List<? extends DataCommand> commands, List<DataResult> results)
+      throws RefusedException {
+    if (results.contains(new DataResult.NoSuchPartition())) {
+      throw abandoned(); // the view here may not show it yet
+    }
     for (int i = 0; i < commands.size(); i++) {
       DataResult expected =
           commands.get(i) instanceof DataCommand.AppendAt append

@@ -90,7 +90,7 @@ record RestorePlan(List<Optional<Topic>> topics) {
     if (refusal.isPresent()) {
       throw new RefusedException(refusal.get());
     }
-    int sizeBytes = MetadataCodec.encode(new MetadataCommand.RestoreTopics(restored())).remaining();
+    int sizeBytes = MetadataCodec.encode(new MetadataCommand.BeginRestore(restored())).remaining();
     if (sizeBytes > ReplicationGroup.MAX_PAYLOAD_BYTES) {
       throw refused(
           RefusalCode.INVALID_REQUEST, "these are too many topics at once: choose some", "topics");

@@ -8,7 +8,6 @@ import io.ottla.groups.decision.Topics;
 import io.ottla.groups.state.TopicPartition;
 import io.ottla.metadata.ClusterView;
 import io.ottla.metadata.Topic;
-import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -16,19 +15,12 @@ import org.jspecify.annotations.Nullable;
 /** The topics of a cluster, as decisions about groups see them. Immutable. */
 public final class ClusterTopics implements Topics {
   private final ServingCluster cluster;
-  private final List<Topic> restoring;
   private final ClusterView view;
   private final boolean certain;
   private final long version;
 
-  private ClusterTopics(
-      ServingCluster cluster,
-      List<Topic> restoring,
-      ClusterView view,
-      boolean certain,
-      long version) {
+  private ClusterTopics(ServingCluster cluster, ClusterView view, boolean certain, long version) {
     this.cluster = cluster;
-    this.restoring = restoring;
     this.view = view;
     this.certain = certain;
     this.version = version;
@@ -42,20 +34,18 @@ public final class ClusterTopics implements Topics {
    */
   static ClusterTopics of(ServingCluster cluster, @Nullable ClusterTopics before) {
     boolean certain = cluster.viewIsCurrent();
-    List<Topic> restoring = cluster.restoring().all();
     ClusterView view = cluster.view();
     if (before != null
         && before.view.appliedIndex() == view.appliedIndex()
-        && before.restoring.equals(restoring)
         && before.certain == certain) {
       return before;
     }
-    return new ClusterTopics(cluster, restoring, view, certain, digest(restoring, view, certain));
+    return new ClusterTopics(cluster, view, certain, digest(view, certain));
   }
 
-  private static long digest(List<Topic> restoring, ClusterView view, boolean certain) {
+  private static long digest(ClusterView view, boolean certain) {
     long digest = certain ? 1 : 2;
-    for (Topic topic : restoring) {
+    for (Topic topic : view.restoring()) {
       digest = 31 * digest + topic.id().hashCode();
     }
     for (Topic topic : view.topics()) {
@@ -75,9 +65,7 @@ public final class ClusterTopics implements Topics {
   /** Also finds a topic that is being restored, so that its restored commits stay. */
   @Override
   public Optional<TopicLayout> withId(UUID id) {
-    return view.topic(id)
-        .or(() -> restoring.stream().filter(topic -> topic.id().equals(id)).findFirst())
-        .map(ClusterTopics::layout);
+    return view.topic(id).or(() -> view.restoring(id)).map(ClusterTopics::layout);
   }
 
   private static TopicLayout layout(Topic topic) {

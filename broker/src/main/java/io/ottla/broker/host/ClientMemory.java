@@ -232,7 +232,7 @@ final class ClientMemory implements GroupRoom {
     long replicas = 0;
     for (ServingCluster cluster : clusters) {
       long partitions = 0;
-      for (Topic topic : cluster.restoring().all()) {
+      for (Topic topic : cluster.view().restoring()) {
         partitions += topic.partitions();
       }
       for (Topic topic : cluster.view().topics()) {

@@ -14,7 +14,6 @@ import io.ottla.broker.sequence.ProducerMemory;
 import io.ottla.broker.serve.Entrances;
 import io.ottla.broker.serve.PartitionHolds;
 import io.ottla.broker.serve.PartitionWaiters;
-import io.ottla.broker.serve.RestoringTopics;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.space.DiskReserve;
 import io.ottla.broker.space.Shortage;
@@ -57,6 +56,9 @@ import java.util.UUID;
  * writer has a thread, and each task of the {@link Upkeep} has one.
  */
 public final class Cluster implements ServingCluster {
+  private static final Duration INITIALIZING_LIMIT = Duration.ofSeconds(5);
+  private static final Duration PROOF_LIMIT = Duration.ofSeconds(2);
+
   private final ClusterIdentity identity;
   private final BrokerSettings settings;
   private final Context context;
@@ -68,13 +70,13 @@ public final class Cluster implements ServingCluster {
   private final ClusterNetwork network;
   private final PartitionWaiters waiters = new PartitionWaiters();
   private final PartitionHolds holds = new PartitionHolds();
-  private final RestoringTopics restoring = new RestoringTopics();
   private final ClusterClock clock;
   private final Upkeep upkeep;
   private final CatalogWriter catalogWriter;
   private final BrokerLifeCycle lifeCycle;
   private final SpaceWatch space;
   private final BrokerWatch brokerWatch;
+  private volatile boolean restoredHere;
 
   /**
    * The parts that a cluster is given: its disk, clock, settings, memory bounds and address.
@@ -217,6 +219,20 @@ public final class Cluster implements ServingCluster {
     brokerWatch.start();
   }
 
+  /**
+   * Gives a new cluster its identity, if all its groups are led here. A cluster that has partitions
+   * is not new: metadata without topics would have them all dropped.
+   */
+  void initializeIfNew() {
+    if (view().identity().isEmpty()
+        && hasMetadataLeader()
+        && dataGroups.stream()
+            .allMatch(
+                group -> group.ledHere().filter(led -> led.configs().isEmpty()).isPresent())) {
+      var _ = submit(new MetadataCommand.InitializeCluster(identity), INITIALIZING_LIMIT);
+    }
+  }
+
   private boolean isSpread() {
     return context.nodes().isPresent();
   }
@@ -305,6 +321,16 @@ public final class Cluster implements ServingCluster {
     return metadata.isCurrent();
   }
 
+  @Override
+  public boolean provesView() throws InterruptedException {
+    return viewIsCurrent() && (!isSpread() || network.ledGroup(0).stillLeads(PROOF_LIMIT));
+  }
+
+  @Override
+  public boolean provesLeaders(Duration age) throws InterruptedException {
+    return !isSpread() || network.proveLeaders(System.nanoTime() - age.toNanos(), PROOF_LIMIT);
+  }
+
   /**
    * Returns whether there is a view to show. Where the cluster is not led, it lags a little behind.
    */
@@ -333,8 +359,14 @@ public final class Cluster implements ServingCluster {
   }
 
   @Override
-  public RestoringTopics restoring() {
-    return restoring;
+  public boolean isRestoredHere() {
+    return restoredHere;
+  }
+
+  /** Notes that a restore begins or ends in this process, which runs one at a time. */
+  public void restoredHere(boolean runs) {
+    restoredHere = runs;
+    upkeep.reconciler().nudge();
   }
 
   /** Returns the partitions whose records must stay for a backup. */
@@ -371,6 +403,8 @@ public final class Cluster implements ServingCluster {
     String why = brokerWatch.whyBrokersAreAway();
     if (metadata.leadership().isEmpty()) {
       reasons.add("cluster " + name() + ": the metadata group has no leader" + why);
+    } else if (view().identity().isEmpty()) {
+      reasons.add("cluster " + name() + " is still being created");
     }
     for (ClusterDataGroup group : dataGroups) {
       group.reasonNotReady().ifPresent(r -> reasons.add("cluster " + name() + ": " + r + why));

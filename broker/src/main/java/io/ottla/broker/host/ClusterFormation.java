@@ -21,7 +21,6 @@ import io.ottla.broker.upkeep.ScrubPace;
 import io.ottla.disk.Disk;
 import io.ottla.metadata.BrokerIdentity;
 import io.ottla.metadata.ClusterIdentity;
-import io.ottla.metadata.MetadataCommand;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -34,6 +33,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -271,14 +271,11 @@ final class ClusterFormation {
    * @param kafkaPort the choice of its ports, as {@link KafkaPorts} has it
    */
   Cluster adopt(ClusterIdentity identity, boolean isLost, int kafkaPort) throws IOException {
-    Optional<Refusal> refusal = directories.refusalOf(identity.logDirectory());
+    Optional<Refusal> refusal = refusalOfDirectory(identity.logDirectory());
     if (refusal.isPresent()) {
       throw new IOException(refusal.get().detail());
     }
     for (Path directory : directories.clusterDirectories(identity.logDirectory())) {
-      if (!disk.list(directory).isEmpty() && !isLeftOver(identity.logDirectory())) {
-        throw new IOException(directory + " exists and is not empty");
-      }
       disk.deleteTree(directory);
     }
     if (identity.number() >= deployment.nextClusterNumber()) {
@@ -297,18 +294,9 @@ final class ClusterFormation {
    * @param kafkaPort the choice of its ports, as {@link KafkaPorts} has it
    */
   Answer<Cluster> create(Deployment.Wanted wanted, int kafkaPort) throws IOException {
-    Optional<Refusal> refusal = directories.refusalOf(wanted.logDirectory());
+    Optional<Refusal> refusal = refusalOfDirectory(wanted.logDirectory());
     if (refusal.isPresent()) {
       return Answer.refused(refusal.get());
-    }
-    for (Path directory : directories.clusterDirectories(wanted.logDirectory())) {
-      if (!disk.list(directory).isEmpty() && !isLeftOver(wanted.logDirectory())) {
-        return Answer.refused(
-            Refusal.of(
-                    RefusalCode.LOG_DIRECTORY_IN_USE,
-                    "log_directory " + wanted.logDirectory() + " exists and is not empty")
-                .inField("log_directory"));
-      }
     }
     for (Path directory : directories.clusterDirectories(wanted.logDirectory())) {
       disk.deleteTree(directory);
@@ -335,16 +323,37 @@ final class ClusterFormation {
     return Answer.ok(cluster);
   }
 
+  /** Returns a refusal if a new cluster cannot have this log directory in this process. */
+  Optional<Refusal> refusalOfDirectory(String logDirectory) throws IOException {
+    Optional<Refusal> refusal = directories.refusalOf(logDirectory);
+    if (refusal.isPresent()) {
+      return refusal;
+    }
+    for (Path directory : directories.clusterDirectories(logDirectory)) {
+      if (!disk.list(directory).isEmpty() && !isLeftOver(logDirectory)) {
+        return Optional.of(
+            Refusal.of(
+                    RefusalCode.LOG_DIRECTORY_IN_USE,
+                    "log_directory " + logDirectory + " exists and is not empty")
+                .inField("log_directory"));
+      }
+    }
+    return Optional.empty();
+  }
+
   private Optional<Refusal> form(Cluster cluster) throws IOException {
     cluster.homes().announce();
     deployment.add(cluster.identity().logDirectory());
     cluster.homes().create(false);
     cluster.start();
-    Optional<Refusal> notFormed = awaitFormed(cluster);
-    if (notFormed.isEmpty()) {
+    if (awaitFormed(cluster, () -> true)) {
       cluster.homes().ready();
+      return Optional.empty();
     }
-    return notFormed;
+    return Optional.of(
+        Refusal.of(
+            RefusalCode.NOT_READY,
+            "the cluster did not form in time: " + String.join("; ", cluster.reasonsNotReady())));
   }
 
   /**
@@ -392,25 +401,22 @@ final class ClusterFormation {
   }
 
   /**
-   * Waits until the first topic of a cluster can be created. Returns a refusal if that takes too
-   * long.
+   * Waits until the first topic of a cluster can be created, and returns whether it can.
+   *
+   * @param leadsHere whether this process may still hope to lead the cluster
    */
-  static Optional<Refusal> awaitFormed(Cluster cluster) {
+  static boolean awaitFormed(Cluster cluster, BooleanSupplier leadsHere) {
     Reconciler reconciler = cluster.upkeep().reconciler();
     long deadlineNanos = System.nanoTime() + FORMING_TIMEOUT.toNanos();
-    var initialized =
-        cluster.submit(new MetadataCommand.InitializeCluster(cluster.identity()), FORMING_TIMEOUT);
-    if (initialized instanceof Answer.Refused<?>(Refusal refusal)) {
-      return Optional.of(refusal);
-    }
     try {
-      while (System.nanoTime() < deadlineNanos) {
+      while (System.nanoTime() < deadlineNanos && leadsHere.getAsBoolean()) {
         long seen = reconciler.passes();
+        cluster.initializeIfNew();
         if (cluster.reasonsNotReady().isEmpty()
             && cluster.viewIsCurrent()
             && cluster.view().topics().stream().allMatch(reconciler::isServed)) {
           cluster.awaitSpreadLeaders(SPREADING_TIMEOUT);
-          return Optional.empty();
+          return true;
         }
         // A pass follows each change of a leader or the view, and there is one each second.
         reconciler.awaitPassAfter(seen, deadlineNanos);
@@ -418,10 +424,7 @@ final class ClusterFormation {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    return Optional.of(
-        Refusal.of(
-            RefusalCode.NOT_READY,
-            "the cluster did not form in time: " + String.join("; ", cluster.reasonsNotReady())));
+    return false;
   }
 
   /**

@@ -328,15 +328,13 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
         if (refusal.isPresent()) {
           return Answer.refused(refusal.get());
         }
-        if (nodes.isPresent()) {
-          nodes.get().listenOn(cluster.id(), wanted);
+        if (spread.isPresent()
+            && spread.get().listenOn(cluster, wanted) instanceof Answer.Refused<?>(Refusal why)) {
+          return Answer.refused(why);
         }
         listenOn(cluster, wanted);
       }
       return found;
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return Answer.refused(RefusalCode.NOT_READY, "the server is stopping");
     } catch (IOException e) {
       throw new UncheckedIOException("cluster " + name + " cannot be changed", e);
     } finally {
@@ -347,18 +345,16 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
   public Answer<Done> deleteCluster(String name) {
     oneFormationAtATime.lock();
     try {
+      Optional<Answer<Done>> agreed = spread.flatMap(all -> all.delete(name));
+      if (agreed.orElse(null) instanceof Answer.Refused<Done> refused) {
+        return refused;
+      }
       Optional<Cluster> cluster = find(name);
       if (cluster.isEmpty()) {
-        return removeAgain(name);
-      }
-      if (nodes.isPresent()) {
-        nodes.get().delete(cluster.get().id());
+        return agreed.isPresent() ? agreed.get() : removeAgain(name);
       }
       deleteShown(cluster.get());
       return Answer.ok(Done.DONE);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return Answer.refused(RefusalCode.NOT_READY, "the server is stopping");
     } catch (IOException e) {
       throw new UncheckedIOException(
           "cluster " + name + " cannot be deleted whole; delete it again", e);

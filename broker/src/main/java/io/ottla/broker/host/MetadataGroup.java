@@ -107,7 +107,10 @@ final class MetadataGroup {
         if (leadership.isPresent()) {
           switch (attempt(leadership.get().term(), command, deadlineNanos)) {
             case ReplicationGroup.Outcome.Applied applied -> {
-              return Answer.ok(result(applied));
+              MetadataResult result = result(applied);
+              return result instanceof MetadataResult.NotInitialized
+                  ? Answer.refused(RefusalCode.NOT_READY, "the cluster is still being created")
+                  : Answer.ok(result);
             }
             case ReplicationGroup.Outcome.NotAppended notAppended -> reason = notAppended.reason();
             case ReplicationGroup.Outcome.Unknown unknown -> {
@@ -138,6 +141,9 @@ final class MetadataGroup {
           MetadataCommand.ForgetConsumer _,
           MetadataCommand.AllocateProducerIds _,
           MetadataCommand.ExpireProducers _,
+          MetadataCommand.BeginRestore _,
+          MetadataCommand.FinishRestore _,
+          MetadataCommand.AbandonRestore _,
           MetadataCommand.RestoreTopics _,
           MetadataCommand.SkipIds _ ->
           true;

@@ -1,6 +1,7 @@
 package io.ottla.broker.host;
 
 import io.ottla.broker.answer.Answer;
+import io.ottla.broker.answer.Done;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.loop.Loop;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,6 +47,9 @@ final class SpreadClusters implements OwnBrokers, AutoCloseable {
 
   /** The clusters whose directories are made, and whose broker does not take part yet. */
   private final Map<UUID, Cluster> made = new HashMap<>();
+
+  /** Why each cluster could not be followed last time. */
+  private final Map<UUID, String> complaints = new HashMap<>();
 
   SpreadClusters(Nodes nodes, ClusterFormation formation, Deployment deployment) {
     this.nodes = nodes;
@@ -94,31 +99,68 @@ final class SpreadClusters implements OwnBrokers, AutoCloseable {
   }
 
   /**
-   * Creates a cluster with a broker on each node. Called under the formation lock.
+   * Creates a cluster with a broker on each node. Called under the formation lock. Once the nodes
+   * have listed it, it is theirs: if this node cannot finish it, whoever leads next does.
    *
    * @param kafkaPort the choice of its ports, as {@link KafkaPorts} has it
    */
   Answer<Cluster> create(Deployment.Wanted wanted, int kafkaPort) throws IOException {
+    Optional<Refusal> taken = formation.refusalOfDirectory(wanted.logDirectory());
+    if (taken.isPresent()) {
+      return Answer.refused(taken.get());
+    }
     ClusterIdentity identity = formation.identity(wanted);
+    return agree(() -> nodes.create(identity, kafkaPort)).then(_ -> awaitFormed(identity));
+  }
+
+  private Answer<Cluster> awaitFormed(ClusterIdentity identity) {
+    follow();
+    Optional<Cluster> here = withId(identity.clusterId());
+    if (here.isPresent() && ClusterFormation.awaitFormed(here.get(), nodes::isLeading)) {
+      return Answer.ok(here.get());
+    }
+    return Answer.refused(
+        RefusalCode.NOT_READY,
+        "cluster %s is created, but not ready yet: GET /health/ready says what it waits for"
+            .formatted(identity.name()));
+  }
+
+  /**
+   * Has the nodes agree that a cluster is deleted, whether or not this one could join it. Returns
+   * empty if there is no such cluster, or if it is here but damaged.
+   */
+  Optional<Answer<Done>> delete(String name) {
+    if (deployment.notServed().stream().anyMatch(other -> other.isCalled(name))
+        && deployment.find(name).isEmpty()) {
+      return Optional.empty();
+    }
+    return Stream.concat(
+            deployment.all().stream().map(Cluster::identity),
+            nodes.view().clusters().stream().map(Listed::identity))
+        .filter(identity -> identity.name().equals(name))
+        .findFirst()
+        .map(identity -> agree(() -> nodes.delete(identity.clusterId())));
+  }
+
+  /** Has all nodes take another choice of ports for Kafka's clients. */
+  Answer<Done> listenOn(Cluster cluster, int kafkaPort) {
+    return agree(() -> nodes.listenOn(cluster.id(), kafkaPort));
+  }
+
+  /** A step that waits for the other nodes or for the disk. */
+  private interface Step {
+    void run() throws IOException, InterruptedException;
+  }
+
+  private static Answer<Done> agree(Step submission) {
     try {
-      nodes.create(identity, kafkaPort);
-      follow();
-      Optional<Cluster> here = withId(identity.clusterId());
-      Optional<Refusal> notFormed =
-          here.isPresent()
-              ? ClusterFormation.awaitFormed(here.get())
-              : Optional.of(
-                  Refusal.of(
-                      RefusalCode.NOT_READY,
-                      "this node could not make its part of the cluster; its log says why"));
-      if (notFormed.isEmpty()) {
-        return Answer.ok(here.orElseThrow());
-      }
-      nodes.delete(identity.clusterId());
-      follow();
-      return Answer.refused(notFormed.get());
-    } catch (Nodes.RefusedException e) {
+      submission.run();
+      return Answer.ok(Done.DONE);
+    } catch (Nodes.RefusedException e) { // only a creation is ever refused
       return Answer.refused(Refusal.of(RefusalCode.CLUSTER_EXISTS, e.getMessage()).inField("name"));
+    } catch (IOException e) {
+      return Answer.refused(
+          RefusalCode.NOT_COMMITTED, "the change may or may not have been made: " + e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return Answer.refused(RefusalCode.NOT_READY, "the server is stopping");
@@ -143,36 +185,49 @@ final class SpreadClusters implements OwnBrokers, AutoCloseable {
   }
 
   /**
-   * Joins new clusters and removes deleted ones. A view that lags, as after a start, may show a
-   * cluster and not yet that its broker was made here. A broker that is lost would then look new,
-   * and vote. So nothing is joined before the view is whole.
+   * Removes deleted clusters, and then joins new ones, which may need their directories. A view
+   * that lags, as after a start, may show a cluster and not yet that its broker was made here. A
+   * broker that is lost would then look new, and vote. So nothing is joined before the view is
+   * whole.
    */
   private void follow() {
     boolean isWhole = nodes.isWhole(); // before the view is read
     DeploymentView view = nodes.view();
+    for (Cluster cluster : deployment.all()) {
+      if (view.deleted().contains(cluster.id())) {
+        tryOrComplain(cluster.identity(), () -> deployment.deleteShown(cluster));
+      }
+    }
+    if (isWhole) {
+      view.clusters().forEach(listed -> tryOrComplain(listed.identity(), () -> follow(listed)));
+    }
+    complaints.keySet().removeIf(id -> view.cluster(id).isEmpty() && withId(id).isEmpty());
+  }
+
+  private void follow(Listed listed) throws IOException, InterruptedException {
+    Optional<Cluster> joined = withId(listed.identity().clusterId());
+    Cluster cluster = joined.isPresent() ? joined.get() : join(listed);
+    if (listed.kafkaPort().isPresent()) {
+      deployment.listenOn(cluster, listed.kafkaPort().getAsInt());
+    }
+    cluster.initializeIfNew();
+  }
+
+  /** Takes a step for one cluster. Its failure is logged once, and keeps no other from its turn. */
+  private void tryOrComplain(ClusterIdentity cluster, Step step) {
     try {
-      for (Listed listed : view.clusters()) {
-        if (isWhole && withId(listed.identity().clusterId()).isEmpty()) {
-          join(listed);
-        }
-        Optional<Cluster> here = withId(listed.identity().clusterId());
-        if (isWhole && here.isPresent() && listed.kafkaPort().isPresent()) {
-          deployment.listenOn(here.get(), listed.kafkaPort().getAsInt());
-        }
-      }
-      for (Cluster cluster : deployment.all()) {
-        if (view.deleted().contains(cluster.id())) {
-          deployment.deleteShown(cluster);
-        }
-      }
+      step.run();
+      complaints.remove(cluster.clusterId());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    } catch (IOException e) {
-      LOG.error("clusters are not as the nodes have agreed, trying again", e);
+    } catch (IOException | RuntimeException e) {
+      if (!e.toString().equals(complaints.put(cluster.clusterId(), e.toString()))) {
+        LOG.error("not as the nodes have agreed, trying again: cluster={}", cluster.name(), e);
+      }
     }
   }
 
-  private void join(Listed listed) throws IOException, InterruptedException {
+  private Cluster join(Listed listed) throws IOException, InterruptedException {
     ClusterIdentity identity = listed.identity();
     Cluster cluster = made.get(identity.clusterId());
     if (cluster == null) {
@@ -190,6 +245,7 @@ final class SpreadClusters implements OwnBrokers, AutoCloseable {
     made.remove(identity.clusterId());
     deployment.add(cluster);
     LOG.info("cluster joined: cluster={} broker={}", identity.name(), nodes.id());
+    return cluster;
   }
 
   @Override

@@ -371,9 +371,14 @@ public final class Nodes implements AutoCloseable {
           .ifPresent(
               fit -> {
                 LOG.warn("this node cannot lead, as a broker is missing: to={}", fit.id());
-                group().handTo(fit.id());
+                handTo(fit.id());
               });
     }
+  }
+
+  /** Hands the lead to this node, if the one here has it. */
+  public void handTo(int node) {
+    group().handTo(node);
   }
 
   /** Offers a service to the other nodes of this deployment. */

@@ -32,6 +32,27 @@ public interface ServingCluster {
    */
   boolean viewIsCurrent();
 
+  /**
+   * Waits until it is proven that the view holds every change that was confirmed before this call,
+   * on any machine. A leader that was cut off or paused believes for a moment that its view is
+   * current.
+   *
+   * @return false if that cannot be proven within seconds
+   */
+  default boolean provesView() throws InterruptedException {
+    return viewIsCurrent();
+  }
+
+  /**
+   * Waits until each group that still has its leader here is proven to have had it at most {@code
+   * age} before this call. A read that follows sees all that any machine had acked by then.
+   *
+   * @return false if some leader here was neither proven nor deposed within seconds
+   */
+  default boolean provesLeaders(Duration age) throws InterruptedException {
+    return true;
+  }
+
   /** Returns the data groups, number 1 first. */
   List<? extends DataGroup> dataGroups();
 
@@ -78,9 +99,9 @@ public interface ServingCluster {
         .map(leader -> new Leadership(shownAs(leader.brokerId()), leader.term()));
   }
 
-  /** Returns the topics that are being restored, which no view has yet. */
-  default RestoringTopics restoring() {
-    return new RestoringTopics();
+  /** Returns whether a request in this process restores topics of the cluster. */
+  default boolean isRestoredHere() {
+    return false;
   }
 
   /** Returns the bounds for the memory of consumers and their groups. */

@@ -8,6 +8,7 @@ import io.ottla.broker.store.LedReplica;
 import io.ottla.broker.store.PartitionConfig;
 import io.ottla.broker.store.PartitionId;
 import io.ottla.metadata.ClusterView;
+import io.ottla.metadata.MetadataCommand;
 import io.ottla.metadata.Topic;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,12 +28,18 @@ import org.slf4j.LoggerFactory;
  * they match. Each cluster has one thread for this. It runs a pass after each change, and at least
  * once a second.
  *
- * <p>This is safe with any current view. A topic's UUID is never reused, so a partition whose topic
- * is not in the view was deleted.
+ * <p>Always true: a partition is dropped only if its topic can never be visible again. The metadata
+ * knows a topic before any group has its partitions, also one that is being restored, and its UUID
+ * is never reused. So it is enough that a view lacks the topic, if that view is proven to be newer
+ * than the partition.
+ *
+ * <p>A restore that no request in this process runs has lost its process or its lead, and is
+ * abandoned. If its request goes on elsewhere, that request is refused.
  */
 public final class Reconciler implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Reconciler.class);
   private static final Duration IDLE = Duration.ofSeconds(1);
+  private static final Duration PATIENCE = Duration.ofSeconds(5);
   private static final int COMMANDS_PER_ENTRY = 500;
 
   private final ServingCluster cluster;
@@ -117,8 +124,9 @@ public final class Reconciler implements AutoCloseable {
     }
   }
 
-  private void pass() {
+  private void pass() throws InterruptedException {
     if (cluster.viewIsCurrent()) {
+      abandonLostRestore();
       for (DataGroup group : cluster.dataGroups()) {
         reconcileOrComplain(group);
       }
@@ -129,11 +137,21 @@ public final class Reconciler implements AutoCloseable {
     }
   }
 
+  private void abandonLostRestore() {
+    // In this order: a restore runs here before the view has it.
+    Optional<Topic> restoring = cluster.view().restoring().stream().findAny();
+    if (restoring.isPresent() && !cluster.isRestoredHere()) {
+      var answer =
+          cluster.submit(new MetadataCommand.AbandonRestore(restoring.get().id()), PATIENCE);
+      LOG.info("restore abandoned: cluster={} outcome={}", cluster.name(), answer);
+    }
+  }
+
   /**
    * Reconciles one group, and logs a failure so that the other groups continue. The next pass tries
    * again.
    */
-  private void reconcileOrComplain(DataGroup group) {
+  private void reconcileOrComplain(DataGroup group) throws InterruptedException {
     try {
       reconcile(group);
     } catch (RuntimeException | Error e) {
@@ -141,14 +159,19 @@ public final class Reconciler implements AutoCloseable {
     }
   }
 
-  private void reconcile(DataGroup group) {
+  private void reconcile(DataGroup group) throws InterruptedException {
     Optional<LedReplica> led = group.ledHere();
     if (led.isEmpty()) {
       return;
     }
     Map<PartitionId, PartitionConfig> present = led.get().configs();
-    List<Topic> restoring = cluster.restoring().all();
-    List<DataCommand> commands = difference(group.number(), present, restoring, cluster.view());
+    List<DataCommand> commands = difference(group.number(), present, cluster.view());
+    if (commands.stream().anyMatch(DataCommand.DropPartition.class::isInstance)) {
+      if (!cluster.provesView()) {
+        return;
+      }
+      commands = difference(group.number(), present, cluster.view());
+    }
     for (int from = 0; from < commands.size(); from += COMMANDS_PER_ENTRY) {
       List<DataCommand> part =
           commands.subList(from, Math.min(from + COMMANDS_PER_ENTRY, commands.size()));
@@ -167,13 +190,10 @@ public final class Reconciler implements AutoCloseable {
    * restored are left alone.
    */
   private static List<DataCommand> difference(
-      int group,
-      Map<PartitionId, PartitionConfig> present,
-      List<Topic> restoring,
-      ClusterView view) {
+      int group, Map<PartitionId, PartitionConfig> present, ClusterView view) {
     List<DataCommand> commands = new ArrayList<>();
     Set<PartitionId> wanted = new HashSet<>();
-    for (Topic topic : restoring) {
+    for (Topic topic : view.restoring()) {
       for (int partition = 0; partition < topic.partitions(); partition++) {
         wanted.add(new PartitionId(topic.id(), partition));
       }

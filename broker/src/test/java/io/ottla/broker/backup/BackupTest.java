@@ -40,6 +40,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Backups of a cluster that goes on working, and what becomes of them in another deployment. */
 @Execution(ExecutionMode.CONCURRENT)
@@ -315,8 +317,9 @@ class BackupTest {
   }
 
   /** A retry must never be told that its events are not there, if they may be in the backup. */
-  @Test
-  void aProducerFromBeforeTheRestoreIsRefusedAsUncertain() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aProducerFromBeforeTheRestoreIsRefusedAsUncertain(boolean isRepeated) throws Exception {
     byte[] backup;
     long producer;
     try (var scene = new BackupScene(data)) {
@@ -326,6 +329,9 @@ class BackupTest {
       backup = scene.backup("c1");
     }
     try (var scene = new BackupScene(elsewhere)) {
+      if (isRepeated) {
+        scene.deployment.createCluster("c1", 1); // so far the first restore had come
+      }
       value(scene.restore(backup, "c1"));
       var event =
           new io.ottla.broker.append.Event(null, null, ByteBuffer.wrap(new byte[1]), List.of(), 1);

@@ -63,9 +63,7 @@ public final class ServerCounts {
    */
   public void answered(@Nullable Route route, Reply reply) {
     (route == null ? unrouted : countsOf(route)).increment(reply.status());
-    if (!reply.problemCode().isEmpty()) {
-      problems.increment(reply.problemCode());
-    }
+    reply.problem().ifPresent(problem -> problems.increment(problem.code()));
   }
 
   /** Counts a request that did not arrive in time. */

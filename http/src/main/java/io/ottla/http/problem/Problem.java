@@ -95,6 +95,12 @@ public record Problem(
         : new Problem(status, code, retriable, detail, Optional.of(known), attributes);
   }
 
+  /** Returns whether events of the request are committed, or may be, although it failed. */
+  public boolean mayHaveAppended() {
+    return appended.equals(Optional.of(Appended.UNKNOWN))
+        || (attributes.get("count") instanceof Number count && count.longValue() > 0);
+  }
+
   /** The number of seconds in {@code Retry-After}; 0 if this header is not sent. */
   public long retryAfterSeconds() {
     if (attributes.get(RETRY_AFTER) instanceof Number seconds) {

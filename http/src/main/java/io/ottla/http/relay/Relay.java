@@ -6,6 +6,7 @@ import io.ottla.broker.answer.Appended;
 import io.ottla.broker.node.Nodes;
 import io.ottla.http.body.ArrivingBody;
 import io.ottla.http.head.RequestHead;
+import io.ottla.http.head.RequestHeaders;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.reply.ClientWatch;
@@ -30,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * Passes requests on to the node that leads the deployment, and copies its answers. Thread-safe.
  *
  * <p>Always true: a request is sent to another node again only if the first one says that it has
- * done nothing. If a node does not answer, the client is told that the outcome is unknown.
+ * done nothing, or if it only reads. Otherwise the client is told that the outcome is unknown.
  */
 public final class Relay implements AutoCloseable {
   /** The name of the service that takes passed connections. */
@@ -153,8 +154,19 @@ public final class Relay implements AutoCloseable {
     }
   }
 
+  /**
+   * Returns whether a request only reads. A poll that joins a group does more: each try makes a
+   * member. A browser's stream is opened again all the same, as the browser gives up after an
+   * error.
+   */
   private static boolean isRead(RequestHead head) {
-    return head.method().equals("GET") || head.isHead();
+    String query = "&" + head.target().query();
+    boolean joins =
+        head.target().path().equals("/events")
+            && query.contains("&group=")
+            && !query.contains("&consumer_id=")
+            && !new RequestHeaders(head.headers()).list("Accept").contains("text/event-stream");
+    return (head.method().equals("GET") && !joins) || head.isHead();
   }
 
   /**

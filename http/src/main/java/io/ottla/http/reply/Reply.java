@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** An answer to a request. */
 public sealed interface Reply {
@@ -25,9 +26,9 @@ public sealed interface Reply {
   /** Headers beside the content type and length. */
   Map<String, String> headers();
 
-  /** The code of the problem that the answer reports; empty if it reports none. */
-  default String problemCode() {
-    return "";
+  /** The problem that the answer reports; empty if it reports none. */
+  default Optional<Problem> problem() {
+    return Optional.empty();
   }
 
   /** Returns the same answer with one more header. */
@@ -55,16 +56,16 @@ public sealed interface Reply {
       String contentType,
       JsonBuffer body,
       Map<String, String> headers,
-      String problemCode)
+      Optional<Problem> problem)
       implements Reply {
     /** Creates an answer that reports no problem. */
     Whole(int status, String contentType, JsonBuffer body, Map<String, String> headers) {
-      this(status, contentType, body, headers, "");
+      this(status, contentType, body, headers, Optional.empty());
     }
 
     @Override
     public Whole with(String header, String value) {
-      return new Whole(status, contentType, body, Reply.with(headers, header, value), problemCode);
+      return new Whole(status, contentType, body, Reply.with(headers, header, value), problem);
     }
   }
 
@@ -183,6 +184,6 @@ public sealed interface Reply {
         ContentTypes.PROBLEM,
         problem.toJson().raw('\n'),
         headers,
-        problem.code());
+        Optional.of(problem));
   }
 }

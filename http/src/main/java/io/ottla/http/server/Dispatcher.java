@@ -28,6 +28,7 @@ import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.metrics.ServerCounts;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
+import io.ottla.http.relay.Relay;
 import io.ottla.http.reply.ClientWatch;
 import io.ottla.http.reply.Reply;
 import io.ottla.http.reply.ReplyHead;
@@ -190,6 +191,8 @@ final class Dispatcher {
         } catch (ProblemException e) {
           reply = NodeRole.refusal(e.problem(), client);
         }
+      } else if (answerer == Answerer.THIS_LEADER && !role.awaitGroups(request)) {
+        reply = NodeRole.refusal(Relay.notLeading(), client);
       } else {
         reply = answer(request, client, arriving, memory);
         if (answerer == Answerer.THIS_LEADER) {

@@ -216,6 +216,7 @@ public final class HttpServer {
 
   /** Answers requests with these use cases from now on. */
   public void serve(UseCases useCases) {
+    dispatcher.role().watch(useCases::servedClusters);
     useCases.nodes().ifPresent(this::serveWith);
     dispatcher.serve(
         Routes.ofCallers(useCases, dispatcher.counts(), dispatcher.audited(), security, url()));

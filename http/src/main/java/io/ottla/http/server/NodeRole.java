@@ -1,6 +1,7 @@
 package io.ottla.http.server;
 
 import io.helidon.webserver.ConnectionContext;
+import io.ottla.broker.serve.ServingCluster;
 import io.ottla.http.body.ArrivingBody;
 import io.ottla.http.body.CountedInput;
 import io.ottla.http.head.HostCheck;
@@ -15,7 +16,9 @@ import io.ottla.http.reply.Reply;
 import io.ottla.http.reply.SlowClients.Client;
 import io.ottla.http.request.Route;
 import io.ottla.http.server.RouteTable.Match;
+import java.time.Duration;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,11 +30,17 @@ import org.jspecify.annotations.Nullable;
  * the request had arrived.
  */
 final class NodeRole {
+  /** A follower that has heard its leader stands for no election within this time. */
+  private static final Duration NO_ELECTION_WITHIN = Duration.ofMillis(500);
+
   private final HostCheck hosts;
   private final OpenStreams streams;
 
   /** Passes requests to the leading node; null if there is only this node. */
   private volatile @Nullable Relay relay;
+
+  /** Returns the clusters, whose groups have leaders of their own. */
+  private volatile Supplier<List<ServingCluster>> clusters = List::of;
 
   NodeRole(HostCheck hosts, OpenStreams streams) {
     this.hosts = hosts;
@@ -41,6 +50,33 @@ final class NodeRole {
   /** Answers requests only while this node leads the deployment, and passes on all others. */
   void passOnBy(Relay toLeadingNode) {
     relay = toLeadingNode;
+  }
+
+  /** Has {@link #awaitGroups} look at the groups of these clusters. */
+  void watch(Supplier<List<ServingCluster>> served) {
+    clusters = served;
+  }
+
+  /**
+   * Waits before a read until no group has a leader here that another one may have replaced. The
+   * proof of {@link #proven} is that of the nodes' group, and a partition's lead can move alone.
+   * Heartbeats have nearly always said enough, so that nobody is asked.
+   *
+   * @return false if some leader here was neither proven nor deposed in time
+   */
+  boolean awaitGroups(RequestHead request) throws InterruptedException {
+    if (isRead(request)) {
+      for (ServingCluster cluster : clusters.get()) {
+        if (!cluster.provesLeaders(NO_ELECTION_WITHIN)) {
+          return false;
+        }
+      }
+    }
+    return true;
+  }
+
+  private static boolean isRead(RequestHead request) {
+    return request.isHead() || request.method().equals("GET");
   }
 
   /** Ends all streams if this node does not lead any more. Their clients find the one that does. */
@@ -119,12 +155,14 @@ final class NodeRole {
 
   /**
    * Returns the answer if it is true. A node that was cut off may not know that another one leads
-   * by now. Whatever was committed needs no proof, as it is on the disks of a majority.
+   * by now. Whatever was committed needs no proof, as it is on the disks of a majority. So a
+   * refusal that tells of appended events is never replaced by one that knows less.
    */
   Reply proven(RequestHead request, Reply reply, Client client) throws InterruptedException {
     Relay now = relay;
-    boolean isRead = request.isHead() || request.method().equals("GET");
-    boolean isCommitted = !isRead && reply.status() < 400;
+    boolean isCommitted =
+        (!isRead(request) && reply.status() < 400)
+            || reply.problem().filter(Problem::mayHaveAppended).isPresent();
     if (now == null || isCommitted || reply.status() >= 500 || now.stillLeads()) {
       return reply;
     }

@@ -165,6 +165,33 @@ final class ServedNodes implements AutoCloseable {
     }
   }
 
+  /** Has the leading node hand over, and returns the node that leads then. */
+  int leadElsewhere() {
+    int next = leading() % running.size() + 1;
+    lead(next);
+    return next;
+  }
+
+  /** Has the lead handed to this node. */
+  void lead(int node) {
+    await()
+        .atMost(PATIENCE)
+        .pollDelay(Duration.ZERO)
+        .until(
+            () -> {
+              nodes(leading()).handTo(node);
+              return leading() == node;
+            });
+  }
+
+  Deployment deployment(int node) {
+    return running.get(node).deployment();
+  }
+
+  int port(int node) {
+    return running.get(node).server().port();
+  }
+
   void stop(int node) throws IOException {
     running.remove(node).close();
   }

@@ -125,6 +125,7 @@ class RelayedRequestsTest {
     return new RouteTable(
         List.of(
             Route.of("GET", "/who", _ -> handled(node)),
+            Route.of("GET", "/events", _ -> loseAnswer(node)).withEffects(),
             Route.of("GET", "/slow", _ -> handledTooLate(node)),
             Route.of(
                 "POST",
@@ -259,6 +260,20 @@ class RelayedRequestsTest {
 
     assertThat(answer.status()).isEqualTo(503);
     assertThat(answer.body()).contains("\"appended\":\"unknown\"");
+    assertThat(handledBy).containsExactly(before);
+  }
+
+  @Test
+  void aPollThatJoinsAGroupIsNotSentAgain() throws Exception {
+    int before = leading();
+
+    RawHttp.Answer answer =
+        RawHttp.exchange(
+                servers.get(following() - 1).port(),
+                "GET /events?topic=t&group=g HTTP/1.1\r\nHost: localhost\r\n\r\n")
+            .only();
+
+    assertThat(answer.status()).isEqualTo(503);
     assertThat(handledBy).containsExactly(before);
   }
 

@@ -6,6 +6,7 @@ import io.ottla.replication.group.ReplicationGroup;
 import io.ottla.replication.replica.GroupReplica;
 import io.ottla.replication.replica.LedGroup;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -103,6 +104,11 @@ public final class ClusterNetwork {
   /** Returns the broker that leads a group, as far as the replicas here know. Never blocks. */
   public OptionalInt knownLeader(int group) {
     return ledGroup(group).knownLeader().stream().mapToInt(this::brokerId).findAny();
+  }
+
+  /** Does {@link LedGroup#proveLeaders} for all groups. */
+  public boolean proveLeaders(long sinceNanos, Duration longest) throws InterruptedException {
+    return LedGroup.proveLeaders(groups.values(), sinceNanos, longest);
   }
 
   /** All groups, by number. */

@@ -87,6 +87,26 @@ public final class LeaderProof {
     return await(ofTerm, (members - 1) / 2, longest);
   }
 
+  /**
+   * Returns whether it is proven that the leader of this term led at that time or later. If not,
+   * the followers are asked. Never waits.
+   */
+  boolean hasOrAsks(long ofTerm, long sinceNanos) {
+    boolean isProven;
+    synchronized (this) {
+      isProven = members == 1 || isProven(ofTerm, members / 2, sinceNanos);
+    }
+    if (!isProven) {
+      askers.forEach(Runnable::run);
+    }
+    return isProven;
+  }
+
+  /** Waits for the answers to {@link #hasOrAsks}, until it is time to ask again. */
+  void awaitAnswers(long ofTerm, long sinceNanos) throws InterruptedException {
+    var _ = awaitOnce(ofTerm, members / 2, sinceNanos, ASK_AGAIN_NANOS);
+  }
+
   private boolean await(long ofTerm, int needed, Duration longest) throws InterruptedException {
     if (needed == 0) {
       return true;

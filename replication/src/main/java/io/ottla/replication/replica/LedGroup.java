@@ -3,6 +3,8 @@ package io.ottla.replication.replica;
 import io.ottla.replication.group.ReplicationGroup;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -68,6 +70,34 @@ public final class LedGroup implements ReplicationGroup {
   public boolean stillLeads(Duration longest) throws InterruptedException {
     Leader now = leader.get();
     return now != null && now.replica().proof().await(now.leadership().term(), longest);
+  }
+
+  /**
+   * Waits until each group that is led here is proven to have been so at that time or later. A
+   * leader that was deposed learns this from the answers, and needs no proof any more. All groups
+   * ask at once.
+   *
+   * @param sinceNanos by {@link System#nanoTime}
+   * @return false if some leader was neither proven nor deposed in time
+   */
+  public static boolean proveLeaders(Collection<LedGroup> groups, long sinceNanos, Duration longest)
+      throws InterruptedException {
+    long startNanos = System.nanoTime();
+    while (true) {
+      List<Leader> unproven = new ArrayList<>();
+      for (LedGroup group : groups) {
+        Leader now = group.leader.get();
+        if (now != null && !now.replica().proof().hasOrAsks(now.leadership().term(), sinceNanos)) {
+          unproven.add(now);
+        }
+      }
+      if (unproven.isEmpty() || System.nanoTime() - startNanos > longest.toNanos()) {
+        return unproven.isEmpty();
+      }
+      for (Leader each : unproven) {
+        each.replica().proof().awaitAnswers(each.leadership().term(), sinceNanos);
+      }
+    }
   }
 
   /**

@@ -6,7 +6,14 @@ import io.ottla.system.TestServer;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.LocalNodes;
 import io.ottla.testkit.ServerProcess;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.EOFException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,6 +29,17 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.apache.kafka.common.requests.OffsetFetchRequest;
+import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.awaitility.Awaitility;
@@ -135,6 +153,65 @@ class KafkaNodesIT {
 
         assertThat(producer.send(record).get(1, TimeUnit.MINUTES).offset()).isZero();
       }
+    }
+  }
+
+  /**
+   * For all that the node knows, it has just woken from a pause, and the others have gone on
+   * without it. It believes for another second that it leads.
+   */
+  @Test
+  void aNodeThatHearsNoOtherOneTellsNeitherCommitsNorEnds() throws Exception {
+    List<String> addresses = addresses();
+    try (Api api = api(1)) {
+      api.post("/topic", Api.object().put("name", TOPIC).put("partitions", 1)).expect(201);
+    }
+    int leading = leading();
+    List<AbstractRequest> reads =
+        List.of(
+            OffsetFetchRequest.Builder.forTopicNames(
+                    new OffsetFetchRequestData()
+                        .setGroups(
+                            List.of(new OffsetFetchRequestGroup().setGroupId("g").setTopics(null))),
+                    false)
+                .build((short) 8),
+            ListOffsetsRequest.Builder.forConsumer(false, IsolationLevel.READ_UNCOMMITTED)
+                .setTargetTimes(
+                    List.of(
+                        new ListOffsetsTopic()
+                            .setName(TOPIC)
+                            .setPartitions(List.of(new ListOffsetsPartition().setTimestamp(-1)))))
+                .build((short) 5));
+    String address = addresses.get(leading - 1);
+    for (AbstractRequest read : reads) {
+      Awaitility.await().atMost(LONG).until(() -> isAnswered(address, read));
+    }
+
+    for (int other : List.of(leading % NODES + 1, (leading + 1) % NODES + 1)) {
+      new ProcessBuilder("kill", "-STOP", "" + nodes.node(other).pid()).start().waitFor();
+    }
+
+    assertThat(reads.parallelStream().filter(read -> isAnswered(address, read))).isEmpty();
+  }
+
+  /** Returns whether the broker answers without any error. */
+  private static boolean isAnswered(String address, AbstractRequest request) {
+    RequestHeader head = new RequestHeader(request.apiKey(), request.version(), "test", 1);
+    ByteBuffer bytes = request.serializeWithHeader(head);
+    try (Socket socket =
+        new Socket(InetAddress.getLoopbackAddress(), Integer.parseInt(address.split(":", 2)[1]))) {
+      socket.setSoTimeout((int) LONG.toMillis());
+      DataOutputStream out = new DataOutputStream(socket.getOutputStream());
+      out.writeInt(bytes.remaining());
+      out.write(bytes.array(), bytes.arrayOffset(), bytes.remaining());
+      DataInputStream in = new DataInputStream(socket.getInputStream());
+      ByteBuffer answer = ByteBuffer.wrap(in.readNBytes(in.readInt()));
+      return Set.of(Errors.NONE)
+          .containsAll(AbstractResponse.parseResponse(answer, head).errorCounts().keySet());
+    } catch (EOFException e) {
+      return false;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

@@ -105,7 +105,11 @@ public final class BugAgent {
     String relay = "io.ottla.http.relay.Relay";
     switch (bug) {
       case PROOF_SKIPPED ->
-          put(in, REPLICATION + "replica.LedGroup", named("stillLeads"), Advices.Yes.class);
+          put(
+              in,
+              REPLICATION + "replica.LedGroup",
+              named("stillLeads").or(named("proveLeaders")),
+              Advices.Yes.class);
       case LOST_ANSWER_TOLD_AS_NOT_APPENDED ->
           put(in, relay, named("unanswered"), Advices.NeverSent.class);
       case PUBLISH_PASSED_ON_TWICE -> put(in, relay, named("isRead"), Advices.Yes.class);

@@ -1,0 +1,273 @@
+package io.ottla.http.api;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.ottla.broker.host.Cluster;
+import io.ottla.broker.node.DeploymentView.Listed;
+import io.ottla.broker.port.KafkaPorts;
+import io.ottla.metadata.ClusterIdentity;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Requests of several steps on three nodes, whose lead moves in between: none ends half. */
+@Timeout(300)
+class MovingLeadTest {
+  private static final List<Integer> ALL = List.of(1, 2, 3);
+
+  /** The end of a backup, which has no events any more. */
+  private static final int LAST_BYTES = 600;
+
+  @TempDir private static Path directory;
+  private static ServedNodes nodes;
+
+  @BeforeAll
+  static void threeNodes() throws IOException, InterruptedException {
+    InstantSource clock = InstantSource.system();
+    nodes = ServedNodes.found(directory, clock, clock, clock);
+    nodes.createCluster("c1");
+  }
+
+  @AfterAll
+  static void close() throws IOException {
+    if (nodes != null) {
+      nodes.close();
+    }
+  }
+
+  @BeforeEach
+  void allAreReady() {
+    ALL.forEach(node -> until(() -> nodes.api(node).get("/health/ready").status() == 200));
+  }
+
+  private static void until(Callable<Boolean> condition) {
+    await().atMost(ServedNodes.PATIENCE).until(condition);
+  }
+
+  private static Api leader() {
+    return nodes.api(nodes.leading());
+  }
+
+  private static Optional<Cluster> cluster(int node, String name) {
+    return nodes.deployment(node).all().stream().filter(c -> c.name().equals(name)).findAny();
+  }
+
+  private static void createTopic(String cluster, String name) {
+    String topic = "{\"cluster\":\"%s\",\"name\":\"%s\",\"partitions\":1}".formatted(cluster, name);
+    until(() -> List.of(201, 409).contains(leader().post("/topic", topic).status()));
+  }
+
+  private static void publish(String cluster, String topic) {
+    String event = "{\"cluster\":\"%s\",\"topic\":\"%s\",\"value\":1}".formatted(cluster, topic);
+    until(() -> leader().post("/events", event).status() == 201);
+  }
+
+  private static int count(String topic) {
+    String read = "/events?cluster=c1&partition=0&offset=0&topic=" + topic;
+    return await()
+        .atMost(ServedNodes.PATIENCE)
+        .until(() -> leader().get(read), answer -> answer.status() != 503)
+        .ok(200)
+        .get("events")
+        .size();
+  }
+
+  private static void delete(String path) {
+    until(() -> List.of(204, 404).contains(leader().delete(path).status()));
+  }
+
+  private static Socket begin(int node, String head) throws IOException {
+    Socket socket = new Socket(InetAddress.getLoopbackAddress(), nodes.port(node));
+    socket.setSoTimeout((int) ServedNodes.PATIENCE.toMillis());
+    send(socket, head + "\r\nHost: localhost\r\nConnection: close\r\n\r\n");
+    return socket;
+  }
+
+  private static void send(Socket socket, String text) throws IOException {
+    socket.getOutputStream().write(text.getBytes(UTF_8));
+  }
+
+  private static String answer(Socket socket) throws IOException {
+    return new String(socket.getInputStream().readAllBytes(), UTF_8);
+  }
+
+  /** Returns whether a node leads the data group that has a partition of an invisible topic. */
+  private static boolean holdsRestored(int node) {
+    Cluster c1 = cluster(node, "c1").orElseThrow();
+    return c1.dataGroups().stream()
+        .flatMap(group -> group.ledHere().stream())
+        .flatMap(led -> led.configs().keySet().stream())
+        .anyMatch(partition -> c1.view().topic(partition.topicId()).isEmpty());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aRestoreWhoseNodeLosesTheLeadIsRefusedAndMayBeRepeated(boolean getsItBack) throws Exception {
+    String topic = "saved-" + getsItBack;
+    createTopic("c1", topic);
+    publish("c1", topic);
+    int events = count(topic);
+    int first = nodes.leading();
+    byte[] backup;
+    String url = "http://127.0.0.1:" + nodes.port(first) + "/cluster/c1/backup?topics=" + topic;
+    try (InputStream in = URI.create(url).toURL().openStream()) {
+      backup = in.readAllBytes();
+    }
+    String restore = "/restore?as=copy-of-" + topic;
+
+    String answer;
+    String head = "POST " + restore + " HTTP/1.1\r\nContent-Type: application/x-tar";
+    try (Socket socket = begin(first, head + "\r\nContent-Length: " + backup.length)) {
+      socket.getOutputStream().write(backup, 0, backup.length - LAST_BYTES);
+      until(() -> holdsRestored(first));
+      int second = nodes.leadElsewhere();
+      until(() -> nodes.api(second).get("/health/ready").status() == 200 && !holdsRestored(second));
+      if (getsItBack) {
+        nodes.lead(first);
+      }
+      socket.getOutputStream().write(backup, backup.length - LAST_BYTES, LAST_BYTES);
+      answer = answer(socket);
+    }
+
+    assertThat(answer).startsWith("HTTP/1.1 503").contains("nothing was restored");
+    allAreReady();
+    leader().get("/topic/copy-of-" + topic + "?cluster=c1").problem(404, "topic_not_found");
+    leader().post(restore, backup, "Content-Type", "application/x-tar").ok(201);
+    assertThat(count("copy-of-" + topic)).isEqualTo(events);
+  }
+
+  @Test
+  void anUploadThatFailsAfterItsNodeLostTheLeadStillTellsWhatWasCommitted() throws Exception {
+    createTopic("c1", "lines");
+    String answer;
+    try (Socket socket =
+        begin(
+            nodes.leading(),
+            "POST /events?cluster=c1&topic=lines HTTP/1.1\r\nTransfer-Encoding: chunked\r\n"
+                + "Content-Type: application/x-ndjson")) {
+      send(socket, chunk("{\"value\":1}\n".repeat(3)));
+      until(() -> count("lines") == 3);
+
+      nodes.leadElsewhere();
+      send(socket, chunk("this is no JSON\n") + chunk(""));
+      answer = answer(socket);
+    }
+
+    assertThat(answer).startsWith("HTTP/1.1 400").contains("\"count\":3");
+  }
+
+  private static String chunk(String text) {
+    return Integer.toHexString(text.length()) + "\r\n" + text + "\r\n";
+  }
+
+  /** So it is if the leading node is killed right after the nodes have agreed on a cluster. */
+  @Test
+  void aClusterThatIsOnlyListedIsFinishedByWhoeverLeads() throws Exception {
+    list("half");
+
+    createTopic("half", "t");
+    publish("half", "t");
+
+    delete("/cluster/half");
+  }
+
+  private static void list(String name) throws IOException, InterruptedException {
+    ClusterIdentity c1 = cluster(1, "c1").orElseThrow().identity();
+    nodes
+        .nodes(nodes.leading())
+        .create(
+            new ClusterIdentity(
+                UUID.randomUUID(),
+                c1.number(),
+                name,
+                name,
+                c1.defaultPartitions(),
+                c1.retentionHours(),
+                UUID.randomUUID(),
+                c1.brokers(),
+                c1.createdAtMs()),
+            KafkaPorts.NONE);
+  }
+
+  @Test
+  void aNodeThatLosesTheLeadWhileItCreatesAClusterLeavesItToTheOthers() throws Exception {
+    int first = nodes.leading();
+    var created =
+        CompletableFuture.supplyAsync(() -> nodes.api(first).post("/cluster", "{\"name\":\"g\"}"));
+    await()
+        .atMost(ServedNodes.PATIENCE)
+        .pollInterval(Duration.ofMillis(1))
+        .until(() -> nodes.nodes(first).view().clusters().stream().anyMatch(MovingLeadTest::isG));
+
+    nodes.leadElsewhere();
+    createTopic("g", "t");
+    publish("g", "t");
+
+    assertThat(created.get().status()).isIn(201, 503);
+    assertThat(nodes.nodes(first).view().clusters()).anyMatch(MovingLeadTest::isG);
+    publish("g", "t");
+    delete("/cluster/g");
+  }
+
+  private static boolean isG(Listed listed) {
+    return listed.identity().name().equals("g");
+  }
+
+  @Test
+  void aClusterThatANodeCannotJoinDoesNotKeepItFromFollowingTheOthers() throws Exception {
+    int leading = nodes.leading();
+    int other = leading % 3 + 1;
+    inTheWay(other, "blocked");
+    leader().post("/cluster", "{\"name\":\"blocked\"}").ok(201);
+    leader().post("/cluster", "{\"name\":\"z\"}").ok(201);
+
+    delete("/cluster/z");
+    leader().post("/cluster", "{\"name\":\"z\"}").ok(201);
+
+    Optional<UUID> again = cluster(leading, "z").map(Cluster::id);
+    until(() -> cluster(other, "z").map(Cluster::id).equals(again));
+    delete("/cluster/z");
+    delete("/cluster/blocked");
+  }
+
+  private static void inTheWay(int node, String logDirectory) throws IOException {
+    Path taken = Files.createDirectory(directory.resolve("node-" + node).resolve(logDirectory));
+    Files.writeString(taken.resolve("notes.txt"), "somebody else's");
+  }
+
+  @Test
+  void aClusterThatTheLeadingNodeCannotJoinIsRefusedOrCanBeDeleted() throws Exception {
+    int leading = nodes.leading();
+    inTheWay(leading, "taken");
+
+    leader().post("/cluster", "{\"name\":\"taken\"}").problem(409, "log_directory_in_use");
+    list("taken");
+    assertThat(leader().delete("/cluster/taken").status()).isEqualTo(204);
+
+    for (int node : ALL) {
+      until(() -> cluster(node, "taken").isEmpty());
+    }
+    assertThat(directory.resolve("node-" + leading).resolve("taken/notes.txt")).exists();
+  }
+}
