@@ -101,7 +101,7 @@ groups:
           severity: warning
         annotations:
           summary: Broker {{ $labels.broker }} of cluster {{ $labels.cluster }} makes no progress in group {{ $labels.raft_group }}.
-          description: Look for a disk that hangs, in the kernel's log and in the server's. If it stays so, stop the broker and replace the disk.
+          description: The server's log says whether its disk hangs, or whether it does not follow its leader. If a disk goes on hanging, stop the broker and replace the disk.
 
       - alert: OttlaReplicaLags
         expr: ottla_replica_lag_entries > 10000

@@ -142,7 +142,7 @@ public final class RaftBroker implements AutoCloseable {
   private void startChores() {
     LeadershipTransfer transfer = started().transfer();
     LeaderBalancer balancer = new LeaderBalancer(config.network(), transfer);
-    watch = new StallWatch(config, hosted.values(), chores, transfer, this::fail);
+    watch = new StallWatch(config, hosted.values(), chores, rebuilds, transfer, this::fail);
     watch.start();
     chores.every(
         CHORES_EVERY_MS,
@@ -248,6 +248,16 @@ public final class RaftBroker implements AutoCloseable {
   public Duration checkpointAge(int group) {
     HostedReplica found = hosted.get(group);
     return found == null ? Duration.ZERO : found.checkpoints().age();
+  }
+
+  /** Returns why a group's replica is not in step with a leader, for people; empty if it is. */
+  public Optional<String> whyBehind(int group) {
+    HostedReplica found = hosted.get(group);
+    if (found == null) {
+      return Optional.of("it is rebuilt from another broker");
+    }
+    Following now = Following.of(found.replica(), config.network());
+    return now.isInStep() ? Optional.empty() : Optional.of(now.reason());
   }
 
   /** Returns the number of rebuilds of replicas that have begun since the broker's start. */

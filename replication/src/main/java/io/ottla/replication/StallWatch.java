@@ -1,5 +1,10 @@
 package io.ottla.replication;
 
+import io.ottla.replication.rebuild.ReplicaRebuilds;
+import io.ottla.replication.network.ClusterNetwork;
+import java.util.Objects;
+import java.util.HashMap;
+import java.util.Map;
 import io.ottla.replication.Watchdog.Work;
 import io.ottla.replication.group.LostElectionException;
 import io.ottla.replication.network.LeadershipTransfer;
@@ -22,7 +27,8 @@ import org.slf4j.LoggerFactory;
  * Watches one broker's replicas and chores. A replica whose journal or apply has stalled reports
  * this and hands its leadership over. If it still leads after twice the bound, its broker fails and
  * leaves the network, so that the others can elect. A broker with a candidate whose election has
- * died fails, too. Thread-safe.
+ * died fails, too. A replica that has no leader, or that does not follow it, says why in the log.
+ * Thread-safe.
  */
 public final class StallWatch implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StallWatch.class);
@@ -33,12 +39,23 @@ public final class StallWatch implements AutoCloseable {
    */
   private static final int ELECTION_LOOKS = Watchdog.LOOKS / 2;
 
+  /** The stalled part of a replica that applies nothing, although its leader has applied more. */
+  static final String FOLLOWING = "following";
+
+  /** The number of bounds after which a replica says again why it does not follow. */
+  private static final int SAY_AGAIN_BOUNDS = 6;
+
+  private final ClusterNetwork network;
   private final Collection<HostedReplica> hosted;
   private final Chores chores;
+  private final ReplicaRebuilds rebuilds;
   private final LeadershipTransfer transfer;
   private final BiConsumer<String, @Nullable Throwable> fail;
   private final Watchdog watchdog;
   private final Set<Integer> handingOver = ConcurrentHashMap.newKeySet();
+
+  /** The bound at which each group's replica was last found not to follow. Used by the watchdog. */
+  private final Map<Integer, Integer> notFollowingBounds = new HashMap<>();
 
   /** The key of a watched work. */
   private record Key(GroupReplica replica, String what) {}
@@ -51,10 +68,13 @@ public final class StallWatch implements AutoCloseable {
       RaftBrokerConfig config,
       Collection<HostedReplica> hosted,
       Chores chores,
+      ReplicaRebuilds rebuilds,
       LeadershipTransfer transfer,
       BiConsumer<String, @Nullable Throwable> fail) {
     this.hosted = hosted;
+    this.network = config.network();
     this.chores = chores;
+    this.rebuilds = rebuilds;
     this.transfer = transfer;
     this.fail = fail;
     this.watchdog =
@@ -78,6 +98,7 @@ public final class StallWatch implements AutoCloseable {
       works.add(
           work(replica, "journal lock", () -> replica.pulse().probeStep(watchdog.probeStep())));
       works.add(election(replica));
+      works.add(following(replica));
     }
     works.add(
         new Work(
@@ -115,6 +136,32 @@ public final class StallWatch implements AutoCloseable {
         bounds -> {
           if (bounds > 0) {
             failed("election of group " + group + " is lost", new LostElectionException(group));
+          }
+        });
+  }
+
+  /** Watches the applied index of a replica that is not in step. A rebuild speaks for itself. */
+  private Work following(GroupReplica replica) {
+    int group = replica.spec().number();
+    Following now = Following.of(replica, network);
+    return new Work(
+        new Key(replica, FOLLOWING),
+        FOLLOWING + " of group " + group,
+        () ->
+            now.isInStep() || rebuilds.isUnderWay(group)
+                ? OptionalLong.empty()
+                : OptionalLong.of(now.own().appliedIndex()),
+        Watchdog.LOOKS,
+        bounds -> {
+          replica.pulse().stalled(FOLLOWING, bounds > 0 && now.lagsBehindLeader());
+          boolean isNew = !Objects.equals(notFollowingBounds.put(group, bounds), bounds);
+          if (isNew && bounds % SAY_AGAIN_BOUNDS == 1) {
+            LOG.warn(
+                "replica does not catch up: cluster={} broker={} group={} reason={}",
+                network.clusterId(),
+                replica.brokerId(),
+                group,
+                now.reason());
           }
         });
   }

@@ -97,7 +97,7 @@ public final class TestCluster implements AutoCloseable {
     return withTimes(tests.electionTimeoutMin(), tests.electionTimeoutMax(), stalledAfter);
   }
 
-  private static ReplicationSettings withTimes(
+  public static ReplicationSettings withTimes(
       Duration electionTimeoutMin, Duration electionTimeoutMax, Duration stalledAfter) {
     ReplicationSettings tests = ReplicationSettings.forTests();
     return new ReplicationSettings(

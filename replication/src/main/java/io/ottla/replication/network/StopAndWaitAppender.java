@@ -408,7 +408,14 @@ final class StopAndWaitAppender extends EntryAppender {
         && !backlog.isPurged(next, previous)) {
       entries = backlog.from(next);
     }
-    return leaderState.newAppendEntriesRequestProto(follower, entries, previous, callId);
+    AppendEntriesRequestProto request =
+        leaderState.newAppendEntriesRequestProto(follower, entries, previous, callId);
+    // A follower may commit only entries that are proven to be the leader's. Without a previous
+    // entry, Ratis counts one too many, and the follower would commit another leader's entry.
+    long lastProven = Backlog.previousIndex(request) + entries.size();
+    return request.getLeaderCommit() > lastProven
+        ? request.toBuilder().setLeaderCommit(lastProven).build()
+        : request;
   }
 
   @Override

@@ -44,6 +44,10 @@ final class RebuildThreads {
     }
   }
 
+  synchronized boolean isRunning(int group) {
+    return running.containsKey(group);
+  }
+
   private synchronized void forget(int group) {
     running.remove(group);
   }

@@ -155,6 +155,11 @@ public final class ReplicaRebuilds {
     return underWay.get();
   }
 
+  /** Returns whether a group's replica is being rebuilt now. */
+  public boolean isUnderWay(int group) {
+    return threads.isRunning(group);
+  }
+
   private void rebuild(GroupSpec spec, Cause cause) {
     begun.incrementAndGet();
     underWay.incrementAndGet();

@@ -454,7 +454,7 @@ public final class GroupReplica extends JournalledState {
   }
 
   /** Returns the name of the group's leader, if the replica knows it. Never blocks. */
-  Optional<RaftPeerId> leader() {
+  public Optional<RaftPeerId> leader() {
     RaftServer.Division now = division;
     return now == null || !now.getInfo().isAlive()
         ? Optional.empty()

@@ -1,5 +1,7 @@
 package io.ottla.replication.distant;
 
+import io.ottla.replication.group.ReplicationSettings;
+import io.ottla.replication.RaftBroker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.TestCluster;
@@ -132,6 +134,46 @@ class RemoteLinkTest {
 
       assertThat(Machines.soon(lost)).isNotInstanceOf(Outcome.Applied.class);
       assertThat(machines.awaitAgreement()).containsExactly("before", "after");
+    }
+  }
+
+  @Test
+  void aFollowerThatStandsStillWhileItsLeaderGoesOnIsStalledAndSaysWhy() throws Exception {
+    Duration patient = Duration.ofMinutes(1);
+    ReplicationSettings settings = TestCluster.withTimes(patient, patient, Duration.ofSeconds(3));
+    try (Machines machines = new Machines(directory, settings, REPLY_LIMIT)) {
+      machines.awaitPreferredLeader();
+      machines.awaitAgreement();
+      RaftBroker third = machines.machine(3).broker;
+      machines.cable(1, 3).hang(true);
+
+      submitUntilApplied(machines, Machines.ALL, "not at the third");
+
+      Awaitility.await().until(() -> third.status(Machines.GROUP).stalled().contains("following"));
+      Awaitility.await()
+          .until(
+              () -> third.whyBehind(Machines.GROUP).orElse(""),
+              why -> why.contains("the leader, broker 1, has applied"));
+      machines.cable(1, 3).hang(false);
+      Awaitility.await().until(() -> third.status(Machines.GROUP).stalled().isEmpty());
+      assertThat(third.whyBehind(Machines.GROUP)).isEmpty();
+    }
+  }
+
+  @Test
+  void aReplicaWithoutALeaderSaysWhoIsMissing() throws Exception {
+    try (Machines machines = startPatient(Duration.ofSeconds(5))) {
+      machines.awaitPreferredLeader();
+      submitUntilApplied(machines, Machines.ALL, "before");
+      machines.awaitAgreement();
+      for (int id : Machines.ALL) {
+        machines.crash(id);
+      }
+
+      machines.start(3, true);
+
+      assertThat(machines.machine(3).broker.whyBehind(Machines.GROUP))
+          .contains("it knows no leader; brokers [1, 2] do not answer or take no part");
     }
   }
 

@@ -230,6 +230,18 @@ class StopAndWaitAppenderTest {
     assertThat(match).hasValue(4);
   }
 
+  /** The follower may have a first entry of another leader, which it would never give up again. */
+  @Test
+  void aRequestWithoutAPreviousEntryCommitsOnlyTheEntriesThatItBrings() throws Exception {
+    leader.append(3);
+    leader.committed = 2;
+
+    assertThat(appender.newAppendEntriesRequest(1, true).getLeaderCommit()).isEqualTo(-1);
+    assertThat(appender.newAppendEntriesRequest(2, false).getLeaderCommit()).isEqualTo(2);
+    leader.committed = 0;
+    assertThat(appender.newAppendEntriesRequest(3, false).getLeaderCommit()).isZero();
+  }
+
   /** After a start of all brokers, a leader knows at first only what its checkpoint says. */
   @Test
   void aFollowerIsSureOfWhatItShowsOnlyWithAllThatItsLeaderCanHaveCommittedBefore() {
