@@ -45,6 +45,12 @@ import org.slf4j.LoggerFactory;
 final class ReplicaCheckpoints {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaCheckpoints.class);
 
+  /** The number of entries whose replay takes some tenths of a second in a new process. */
+  private static final int LONG_REPLAY_ENTRIES = 1_000;
+
+  /** A replay is also long with this part of the bytes between two checkpoints. */
+  private static final int LONG_REPLAY_PART = 16;
+
   private final GroupReplica replica;
   private final CheckpointStore store;
   private final Disk disk;
@@ -63,6 +69,9 @@ final class ReplicaCheckpoints {
   private long older = -1;
 
   private long newest;
+
+  /** Whether the replica has not been seen up to date since its start. */
+  private boolean isReplaying = true;
 
   ReplicaCheckpoints(
       GroupReplica replica, CheckpointStore store, RaftBrokerConfig broker, Path journal) {
@@ -83,7 +92,8 @@ final class ReplicaCheckpoints {
 
   /**
    * Takes a checkpoint if enough bytes or entries were journalled since the last one. After some
-   * time, also takes one if anything was journalled or if the newest exists only once.
+   * time, also takes one if anything was journalled or if the newest exists only once. A long
+   * replay ends with one, too.
    */
   void takeIfDue() throws IOException {
     boolean full =
@@ -91,13 +101,27 @@ final class ReplicaCheckpoints {
             || replica.status().appliedIndex() - newest >= keptEntries / 4;
     boolean old = System.nanoTime() - takenAtNanos >= settings.checkpointEvery().toNanos();
     boolean wanted = replica.journalledBytes() > 0 || (newest >= 0 && older < newest);
-    if (full || (old && wanted)) {
+    if (hasLongReplayEnded() || full || (old && wanted)) {
       try {
         take(true);
       } catch (LostReplicaException e) {
         LOG.debug("no checkpoint: group={}", replica.spec().number(), e);
       }
     }
+  }
+
+  /**
+   * Returns true once, when the replica has caught up after its start and had much to apply. The
+   * time between checkpoints begins anew at each start. So a process that never lives that long
+   * would replay more each time.
+   */
+  private boolean hasLongReplayEnded() {
+    if (!isReplaying || !replica.status().upToDate()) {
+      return false;
+    }
+    isReplaying = false;
+    return replica.status().appliedIndex() - newest >= LONG_REPLAY_ENTRIES
+        || replica.journalledBytes() >= settings.checkpointEveryBytes() / LONG_REPLAY_PART;
   }
 
   /** Returns the age of the newest checkpoint; zero while nothing was applied since. */

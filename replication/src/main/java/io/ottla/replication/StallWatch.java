@@ -1,19 +1,19 @@
 package io.ottla.replication;
 
-import io.ottla.replication.rebuild.ReplicaRebuilds;
-import io.ottla.replication.network.ClusterNetwork;
-import java.util.Objects;
-import java.util.HashMap;
-import java.util.Map;
 import io.ottla.replication.Watchdog.Work;
 import io.ottla.replication.group.LostElectionException;
+import io.ottla.replication.network.ClusterNetwork;
 import io.ottla.replication.network.LeadershipTransfer;
 import io.ottla.replication.network.RaftBrokerConfig;
 import io.ottla.replication.rebuild.Chores;
+import io.ottla.replication.rebuild.ReplicaRebuilds;
 import io.ottla.replication.replica.GroupReplica;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

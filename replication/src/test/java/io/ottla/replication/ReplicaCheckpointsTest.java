@@ -10,7 +10,6 @@ import io.ottla.replication.group.Entry;
 import io.ottla.replication.group.GroupSpec;
 import io.ottla.replication.group.ReplicaFiles;
 import io.ottla.replication.group.ReplicatedState;
-import io.ottla.replication.group.ReplicationSettings;
 import io.ottla.replication.network.ClusterNetwork;
 import io.ottla.replication.network.RaftBrokerConfig;
 import io.ottla.replication.replica.GroupReplica;
@@ -38,6 +37,7 @@ class ReplicaCheckpointsTest {
   private final ClusterNetwork network = new ClusterNetwork(UUID.randomUUID(), List.of(spec));
   private final FakeDivision engine = new FakeDivision(network, spec, 1);
   private final FilesState state = new FilesState();
+  private GroupReplica replica;
   private ReplicaCheckpoints checkpoints;
 
   /** A state that makes a file for each entry and gives some up. For one thread. */
@@ -107,7 +107,7 @@ class ReplicaCheckpointsTest {
   }
 
   private ReplicaCheckpoints checkpointsOn(Disk disk) throws Exception {
-    GroupReplica replica = engine.replica(directory, state, (_, _, _) -> {});
+    replica = engine.replica(directory, state, (_, _, _) -> {});
     ReplicaFiles files = new ReplicaFiles(directory, spec);
     disk.createDirectories(files.journal());
     CheckpointStore store = new CheckpointStore(disk, files.checkpoints(), spec.id());
@@ -118,7 +118,7 @@ class ReplicaCheckpointsTest {
             network,
             disk,
             InstantSource.system(),
-            ReplicationSettings.forTests(),
+            TestCluster.rareCheckpoints(),
             true);
     return new ReplicaCheckpoints(replica, store, config, files.journal());
   }
@@ -157,6 +157,32 @@ class ReplicaCheckpointsTest {
     assertThat(wholeOnDisk()).extracting(Checkpoint::index).containsExactly(9L, 19L);
     assertThat(wholeOnDisk()).allMatch(state::hasAllOf);
     assertThat(engine.journal.firstKey()).isEqualTo(9);
+  }
+
+  /** Otherwise, a process that is killed every few seconds replays more at each start. */
+  @Test
+  void aLongReplayEndsWithACheckpoint() throws Exception {
+    replica.onLeaderContact(1_199);
+    apply(1_100);
+    checkpoints.takeIfDue();
+    assertThat(wholeOnDisk()).as("in the middle of the replay").isEmpty();
+
+    apply(100);
+    checkpoints.takeIfDue();
+    apply(1_100);
+    checkpoints.takeIfDue();
+
+    assertThat(wholeOnDisk()).extracting(Checkpoint::index).containsExactly(1_199L);
+  }
+
+  @Test
+  void aShortReplayCostsNoCheckpoint() throws Exception {
+    replica.onLeaderContact(9);
+    apply(10);
+
+    checkpoints.takeIfDue();
+
+    assertThat(wholeOnDisk()).isEmpty();
   }
 
   @Test

@@ -1,13 +1,13 @@
 package io.ottla.replication.distant;
 
-import io.ottla.replication.group.ReplicationSettings;
-import io.ottla.replication.RaftBroker;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.replication.RaftBroker;
 import io.ottla.replication.TestCluster;
 import io.ottla.replication.distant.Machines.Machine;
 import io.ottla.replication.group.ReplicationGroup.Leadership;
 import io.ottla.replication.group.ReplicationGroup.Outcome;
+import io.ottla.replication.group.ReplicationSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
