@@ -41,6 +41,9 @@ public final class Readiness {
    */
   public List<String> reasonsNotReady() {
     Optional<Nodes> nodes = deployment.nodes();
+    if (nodes.filter(Nodes::isOutdated).isPresent()) {
+      return List.of(Nodes.OUTDATED);
+    }
     if (nodes.isPresent() && !nodes.get().isLeading()) {
       return nodes.get().leadingNode().isPresent()
           ? reasonsNotWhole(nodes.get())
@@ -95,6 +98,9 @@ public final class Readiness {
     List<String> reasons = new ArrayList<>();
     if (nodes.isReplaced()) {
       reasons.add("another node has taken this one's place");
+    }
+    if (nodes.isOutdated()) {
+      reasons.add(Nodes.OUTDATED);
     }
     if (!nodes.isWhole()) {
       reasons.add("this node does not know yet which clusters there are");

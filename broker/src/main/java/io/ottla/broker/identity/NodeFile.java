@@ -19,6 +19,7 @@ import java.util.stream.IntStream;
  * @param replaced the nodes that took the place of lost ones, by number
  * @param joined whether this node, or the one whose place it took, has taken part in elections.
  *     From then on, anything missing in its directory is lost
+ * @param starts the starts of this directory, and those that were seen of all nodes
  */
 public record NodeFile(
     int version,
@@ -27,7 +28,8 @@ public record NodeFile(
     UUID deploymentId,
     List<UUID> nodes,
     List<Integer> replaced,
-    boolean joined) {
+    boolean joined,
+    NodeStarts starts) {
   /** The id of no deployment. */
   public static final UUID NONE = new UUID(0, 0);
 
@@ -36,12 +38,14 @@ public record NodeFile(
     Objects.requireNonNull(deploymentId, "deploymentId");
     nodes = List.copyOf(nodes);
     replaced = List.copyOf(replaced);
+    starts = Objects.requireNonNullElse(starts, NodeStarts.none(uuid)); // not in older files
   }
 
   /** Returns the file of a node that belongs to no deployment yet. */
   static NodeFile fresh() {
+    UUID uuid = UUID.randomUUID();
     return new NodeFile(
-        SealedJson.VERSION, 0, UUID.randomUUID(), NONE, List.of(), List.of(), false);
+        SealedJson.VERSION, 0, uuid, NONE, List.of(), List.of(), false, NodeStarts.none(uuid));
   }
 
   /** Returns whether the node belongs to a deployment. */
@@ -63,11 +67,18 @@ public record NodeFile(
   public NodeFile memberOf(UUID deployment, List<UUID> all, List<Integer> inPlaceOfOthers) {
     boolean tookPlace = inPlaceOfOthers.contains(all.indexOf(uuid) + 1);
     return new NodeFile(
-        version, revision + 1, uuid, deployment, all, inPlaceOfOthers, joined || tookPlace);
+        version, revision + 1, uuid, deployment, all, inPlaceOfOthers, joined || tookPlace, starts);
   }
 
   /** Returns the file of this node once it takes part in elections. */
   public NodeFile asJoined() {
-    return new NodeFile(version, revision + 1, uuid, deploymentId, nodes, replaced, true);
+    return new NodeFile(version, revision + 1, uuid, deploymentId, nodes, replaced, true, starts);
+  }
+
+  /** Returns the file with other starts; this one if they are equal. */
+  public NodeFile with(NodeStarts next) {
+    return next.equals(starts)
+        ? this
+        : new NodeFile(version, revision + 1, uuid, deploymentId, nodes, replaced, joined, next);
   }
 }

@@ -2,6 +2,8 @@ package io.ottla.broker.node;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.ottla.broker.identity.NodeFile;
+import io.ottla.broker.identity.NodeStarts;
 import io.ottla.peer.PeerClient;
 import io.ottla.peer.PeerTls;
 import java.io.IOException;
@@ -17,8 +19,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,7 +51,9 @@ final class NodeWatch implements AutoCloseable {
   private final Optional<PeerTls> tls;
   private final Set<String> asked = ConcurrentHashMap.newKeySet();
   private final Map<String, Heard> heard = new ConcurrentHashMap<>();
+  private final Semaphore news = new Semaphore(0);
   private volatile List<UUID> members = List.of();
+  private volatile Predicate<NodeStarts> isTrusted = _ -> true;
   private volatile boolean closed;
 
   /** A node's last answer. */
@@ -78,9 +84,16 @@ final class NodeWatch implements AutoCloseable {
     given.forEach(this::watch);
   }
 
-  /** Tells which nodes have a place in the deployment now, in the order of their numbers. */
-  void members(List<UUID> now) {
-    members = List.copyOf(now);
+  /** Tells which nodes have a place in the deployment now, and which starts were seen of them. */
+  void members(NodeFile now) {
+    members = now.nodes();
+    isTrusted = now.starts()::trusts;
+  }
+
+  /** Waits until a node has answered since the last call, or until the next question is due. */
+  void awaitNews() throws InterruptedException {
+    var _ = news.tryAcquire(ASK_EVERY_NANOS, TimeUnit.NANOSECONDS);
+    news.drainPermits();
   }
 
   /**
@@ -116,6 +129,9 @@ final class NodeWatch implements AutoCloseable {
           NodeWord word = NodeJson.readWord(answer.body());
           answeredNanos = System.nanoTime();
           heard.put(address, new Heard(address, word, answeredNanos));
+          if (news.availablePermits() == 0) {
+            news.release();
+          }
           for (String other : word.peers()) {
             learn(other);
           }
@@ -157,6 +173,11 @@ final class NodeWatch implements AutoCloseable {
     return heard.values().stream().filter(Heard::isRecent).map(Heard::address).toList();
   }
 
+  /** Returns what was said at each address within the last two seconds. */
+  List<NodeWord> recent() {
+    return heard.values().stream().filter(Heard::isRecent).map(Heard::word).toList();
+  }
+
   /** Returns what each node has said within the last two seconds, once for each node. */
   Collection<NodeWord> all() {
     Map<UUID, NodeWord> words = new HashMap<>();
@@ -172,13 +193,21 @@ final class NodeWatch implements AutoCloseable {
     return lastOf(id).filter(Heard::isRecent).map(Heard::word).filter(word -> word.id() == id);
   }
 
-  /** Returns the last answer of the node that has this place now, however long ago it was. */
+  /**
+   * Returns the last answer of the node that has this place now, however long ago it was. An older
+   * copy of the node does not have its place.
+   */
   private Optional<Heard> lastOf(int id) {
+    return lastOf(id, isTrusted);
+  }
+
+  private Optional<Heard> lastOf(int id, Predicate<NodeStarts> counts) {
     List<UUID> now = members;
     return id < 1 || id > now.size()
         ? Optional.empty()
         : heard.values().stream()
             .filter(each -> each.word().uuid().equals(now.get(id - 1)))
+            .filter(each -> counts.test(each.word().starts()))
             .max(Comparator.comparingLong(Heard::atNanos));
   }
 
@@ -189,7 +218,7 @@ final class NodeWatch implements AutoCloseable {
   List<Long> clocksMs(UUID self) {
     long nowNanos = System.nanoTime();
     return IntStream.rangeClosed(1, members.size())
-        .mapToObj(this::lastOf)
+        .mapToObj(id -> lastOf(id, _ -> true))
         .flatMap(Optional::stream)
         .filter(each -> !each.word().uuid().equals(self))
         .map(each -> each.clockMs(nowNanos))

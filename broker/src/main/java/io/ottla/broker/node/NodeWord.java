@@ -1,8 +1,10 @@
 package io.ottla.broker.node;
 
 import io.ottla.broker.identity.NodeFile;
+import io.ottla.broker.identity.NodeStarts;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -12,6 +14,7 @@ import java.util.UUID;
  * @param deploymentId its deployment; {@link NodeFile#NONE} if it belongs to none yet
  * @param nodes the ids of all nodes of that deployment, in the order of their numbers
  * @param replaced the nodes that took the place of lost ones, by number
+ * @param starts the node's own starts, and those that it has seen
  * @param join the peer addresses with which the node was started, sorted
  * @param peers the peer addresses at which nodes answer this one
  * @param url where clients reach the node
@@ -26,6 +29,7 @@ record NodeWord(
     UUID deploymentId,
     List<UUID> nodes,
     List<Integer> replaced,
+    NodeStarts starts,
     List<String> join,
     List<String> peers,
     String url,
@@ -34,6 +38,7 @@ record NodeWord(
     long nowMs,
     Optional<Map<UUID, NodeAddress>> kafka) {
   NodeWord {
+    Objects.requireNonNull(starts, "starts");
     nodes = List.copyOf(nodes);
     replaced = List.copyOf(replaced);
     join = List.copyOf(join);

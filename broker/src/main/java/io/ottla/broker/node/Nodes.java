@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.broker.identity.NodeFile;
 import io.ottla.broker.identity.NodeFiles;
+import io.ottla.broker.loop.Loop;
 import io.ottla.broker.node.DeploymentState.Result;
 import io.ottla.metadata.ClusterIdentity;
 import io.ottla.peer.PeerConnection;
@@ -50,6 +51,12 @@ public final class Nodes implements AutoCloseable {
 
   private static final long PAUSE_MILLIS = 50;
 
+  /** What a person must know of a node that {@link #isOutdated}. */
+  public static final String OUTDATED =
+      "this node takes no part: its data directory is an older copy, or a copy of it has run"
+          + " elsewhere. If the node runs on another machine, stop this one for good. If not, start"
+          + " it with an empty data directory, and run ./ottla node replace";
+
   private final NodeConfig config;
   private final NodeFiles files;
   private final NodeWatch watch;
@@ -58,6 +65,11 @@ public final class Nodes implements AutoCloseable {
   private final PeerServer server;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private final List<NodeLinks> links = new CopyOnWriteArrayList<>();
+
+  /** The monitor guards this, {@code closed}, and all changes of {@code file}. */
+  private final Witness witness;
+
+  private boolean closed;
   private volatile NodeFile file;
   private volatile OwnBrokers ownBrokers = OwnBrokers.NONE;
 
@@ -70,10 +82,10 @@ public final class Nodes implements AutoCloseable {
   private Nodes(NodeConfig config, NodeFiles files, NodeFile file, PeerServer server) {
     this.config = config;
     this.files = files;
+    this.witness = new Witness(files, System.nanoTime());
     this.file = file;
     this.server = server;
     this.watch = new NodeWatch(config.own(), config.join(), config.tls());
-    this.watch.members(file.nodes());
     this.calls = new NodeCalls(watch, config.tls());
     this.brokers = new RemoteBrokers(calls);
   }
@@ -99,6 +111,7 @@ public final class Nodes implements AutoCloseable {
             PeerServer.start(
                 new InetSocketAddress(own.getHostString(), own.getPort()), config.tls()));
     try {
+      nodes.markStart();
       nodes.calls.answer(NodeCalls.Call.WHO, nodes::word);
       nodes.calls.answer(NodeCalls.Call.SUBMIT, nodes::submitForAnother);
       nodes.server.serve(NodeCalls.NAME, nodes.calls);
@@ -111,9 +124,11 @@ public final class Nodes implements AutoCloseable {
       }
       Growth.finish(config, nodes.file);
       nodes.startGroup(new DeploymentGroup(nodes.file, nodes::changed));
+      Loop.on(Thread.ofVirtual(), "node-witness", nodes::witnessTurn).start();
       nodes.awaitClocks();
       return nodes;
     } catch (IOException | InterruptedException | RuntimeException e) {
+      nodes.endWrites();
       nodes.watch.close();
       nodes.server.close();
       throw e;
@@ -122,7 +137,36 @@ public final class Nodes implements AutoCloseable {
 
   private void take(NodeFile next) {
     file = next;
-    watch.members(next.nodes());
+    watch.members(next);
+  }
+
+  /** Marks this start, before any other node hears of it. */
+  private synchronized void markStart() {
+    take(witness.step(file, List.of(), System.nanoTime()));
+    if (isOutdated()) {
+      LOG.error(OUTDATED);
+    }
+  }
+
+  /** Works with the starts of the other nodes that count now, once they are noted. */
+  private boolean witnessTurn() throws InterruptedException {
+    watch.awaitNews();
+    synchronized (this) {
+      NodeFile next = closed ? file : witness.step(file, watch.recent(), System.nanoTime());
+      if (!next.equals(file)) {
+        take(next);
+        links.forEach(each -> each.renew(next));
+        if (isOutdated()) {
+          LOG.error(OUTDATED);
+        }
+      }
+      return !closed;
+    }
+  }
+
+  /** Ends all changes of the node's file, which the next start in this process may own soon. */
+  private synchronized void endWrites() {
+    closed = true;
   }
 
   /** Says who this node is, and learns where the one that asks listens. */
@@ -134,6 +178,7 @@ public final class Nodes implements AutoCloseable {
         now.deploymentId(),
         now.nodes(),
         now.replaced(),
+        now.starts(),
         config.join(),
         watch.answering(),
         config.url(),
@@ -226,6 +271,11 @@ public final class Nodes implements AutoCloseable {
     return watch.all().stream().anyMatch(word -> word.knowsReplaced(own));
   }
 
+  /** Returns whether this node's directory is an older copy, so that it takes no part. */
+  public boolean isOutdated() {
+    return file.starts().outdated();
+  }
+
   /** Returns whether this node leads the deployment, as far as it knows. Never blocks. */
   public boolean isLeading() {
     return group().isLeading();
@@ -316,7 +366,7 @@ public final class Nodes implements AutoCloseable {
    */
   private synchronized void renewMembers() {
     NodeFile next = view().renewed(file);
-    if (next.equals(file)) {
+    if (closed || next.equals(file)) {
       return;
     }
     links.forEach(each -> each.renew(next));
@@ -481,6 +531,7 @@ public final class Nodes implements AutoCloseable {
   @Override
   public void close() throws IOException {
     group().close();
+    endWrites();
     watch.close();
     links.forEach(NodeLinks::close);
     calls.close();

@@ -3,6 +3,7 @@ package io.ottla.broker.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.broker.identity.NodeFile;
+import io.ottla.broker.identity.NodeStarts;
 import io.ottla.broker.node.DeploymentState.Result;
 import io.ottla.metadata.BrokerIdentity;
 import io.ottla.metadata.ClusterIdentity;
@@ -113,7 +114,14 @@ class DeploymentStateTest {
     UUID second = UUID.randomUUID();
     NodeFile before =
         new NodeFile(
-            1, 1, own, UUID.randomUUID(), List.of(own, UUID.randomUUID()), List.of(), true);
+            1,
+            1,
+            own,
+            UUID.randomUUID(),
+            List.of(own, UUID.randomUUID()),
+            List.of(),
+            true,
+            NodeStarts.none(own));
     apply(DeploymentCommand.replace(2, UUID.randomUUID()));
     DeploymentView older = view();
     apply(DeploymentCommand.replace(2, second));

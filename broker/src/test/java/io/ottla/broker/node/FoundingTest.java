@@ -84,6 +84,7 @@ class FoundingTest {
           file.deploymentId(),
           file.nodes(),
           file.replaced(),
+          file.starts(),
           join,
           List.of(),
           "http://" + address,

@@ -158,6 +158,7 @@ final class GrowingNode {
         file.deploymentId(),
         file.nodes(),
         file.replaced(),
+        file.starts(),
         config.join(),
         List.of(),
         config.url(),

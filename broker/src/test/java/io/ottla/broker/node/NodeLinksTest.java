@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.broker.identity.NodeFile;
+import io.ottla.broker.identity.NodeStarts;
 import io.ottla.peer.Frame;
 import io.ottla.peer.PeerConnection;
 import io.ottla.peer.PeerServer;
@@ -34,7 +35,8 @@ class NodeLinksTest {
       new ClusterNetwork(
           UUID.randomUUID(), List.of(new GroupSpec(1, UUID.randomUUID(), List.of(1, 2), 1)));
   private final NodeFile file =
-      new NodeFile(2, 1, own, UUID.randomUUID(), List.of(own, lost), List.of(), true);
+      new NodeFile(
+          2, 1, own, UUID.randomUUID(), List.of(own, lost), List.of(), true, NodeStarts.none(own));
 
   @AutoClose private PeerServer server;
   @AutoClose private NodeLinks links;

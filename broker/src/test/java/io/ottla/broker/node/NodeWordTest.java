@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.broker.identity.NodeFile;
+import io.ottla.broker.identity.NodeStarts;
 import io.ottla.metadata.BrokerIdentity;
 import io.ottla.metadata.ClusterIdentity;
 import java.io.IOException;
@@ -21,7 +22,8 @@ class NodeWordTest {
   private static final UUID NEW = UUID.randomUUID();
 
   private static NodeFile file(List<Integer> replaced) {
-    return new NodeFile(1, 1, OWN, DEPLOYMENT, List.of(OWN, OTHER), replaced, true);
+    return new NodeFile(
+        1, 1, OWN, DEPLOYMENT, List.of(OWN, OTHER), replaced, true, NodeStarts.none(OWN));
   }
 
   private static NodeWord word(UUID deployment, List<UUID> nodes, List<Integer> replaced) {
@@ -30,6 +32,7 @@ class NodeWordTest {
         deployment,
         nodes,
         replaced,
+        NodeStarts.none(OTHER),
         List.of(),
         List.of(),
         "http://10.0.0.2:8080",

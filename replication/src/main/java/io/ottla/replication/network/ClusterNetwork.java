@@ -201,9 +201,9 @@ public final class ClusterNetwork {
     }
   }
 
-  /** Makes a broker on another machine known. */
+  /** Makes a broker on another machine known, in the place of an earlier link to it. */
   public void connect(BrokerLink broker, TransportEnd end) {
-    join(broker);
+    brokers.put(broker.brokerId(), broker);
     distant.put(end.id(), end);
   }
 

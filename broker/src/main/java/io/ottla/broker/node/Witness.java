@@ -1,0 +1,165 @@
+package io.ottla.broker.node;
+
+import io.ottla.broker.identity.NodeFile;
+import io.ottla.broker.identity.NodeFiles;
+import io.ottla.broker.identity.NodeStarts;
+import io.ottla.broker.identity.NodeStarts.Mark;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Marks this node's starts, and decides with which start of each other node it works (decision
+ * 0036). One owner at a time.
+ *
+ * <p>Always true: a mark of this node is in a step's result only if it is durable. Another node's
+ * start is durable there, too, unless the disk refuses it: a full disk shuts nobody out.
+ */
+final class Witness {
+  private static final Logger LOG = LoggerFactory.getLogger(Witness.class);
+  static final long BEAT_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** The longest time for which a new start waits for what the third node says of it. */
+  static final long HEARING_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  private final NodeFiles files;
+
+  /** When each start was first heard of that answers now. */
+  private final Map<UUID, Long> heardNanos = new HashMap<>();
+
+  /** The outdated starts that answer now, and that the log has named. */
+  private final Set<UUID> named = new HashSet<>();
+
+  private boolean hasStarted;
+  private boolean isDiskRefusing;
+  private long beatNanos;
+
+  /**
+   * @param nowNanos the time of the first step, which marks this start
+   */
+  Witness(NodeFiles files, long nowNanos) {
+    this.files = files;
+    this.beatNanos = nowNanos - BEAT_NANOS;
+  }
+
+  /**
+   * Takes a step with what the nodes say, and returns this node's file.
+   *
+   * @param heard the recent answers from all addresses
+   */
+  NodeFile step(NodeFile own, List<NodeWord> heard, long nowNanos) {
+    NodeStarts before = own.starts();
+    if (before.outdated()) {
+      return own;
+    }
+    List<NodeWord> words =
+        heard.stream()
+            .filter(word -> word.deploymentId().equals(own.deploymentId()))
+            .filter(word -> own.nodes().contains(word.uuid()))
+            .sorted(Comparator.comparing((NodeWord word) -> word.starts().now(), Mark.ORDER))
+            .toList()
+            .reversed();
+    remember(words, nowNanos);
+    NodeStarts next = withHearsay(before, words).ofOnly(own.nodes());
+    for (NodeWord word : words) {
+      if (!word.uuid().equals(own.uuid()) && mayTakePart(own, next, word, words, nowNanos)) {
+        next = next.seeing(word.starts().now());
+      }
+      next = next.shortenedBy(word.starts());
+    }
+    return written(own, next.outdated() ? next : next.shortenedBy(next), nowNanos);
+  }
+
+  private void remember(List<NodeWord> words, long nowNanos) {
+    Set<UUID> runs = new HashSet<>();
+    for (NodeWord word : words) {
+      UUID run = word.starts().now().run();
+      runs.add(run);
+      heardNanos.putIfAbsent(run, nowNanos);
+      if (word.starts().outdated() && named.add(run)) {
+        LOG.warn(
+            "an older copy of a node runs, and is refused: id={} url={}", word.id(), word.url());
+      }
+    }
+    heardNanos.keySet().retainAll(runs);
+    named.retainAll(runs);
+  }
+
+  /** Adds what the other nodes have seen. An outdated node is no witness. */
+  private static NodeStarts withHearsay(NodeStarts own, List<NodeWord> words) {
+    NodeStarts next = own;
+    for (NodeWord word : words) {
+      if (own.trusts(word.starts())) {
+        for (Mark mark : word.starts().seen()) {
+          next = next.seeing(mark);
+        }
+      }
+    }
+    return next;
+  }
+
+  /**
+   * Returns whether another node may take part with the start that it has now. Two copies may start
+   * at once, and both other nodes must take the same. So the one with the lower number chooses, and
+   * the other follows it. Without a word of the third node, this one chooses after a while.
+   */
+  private boolean mayTakePart(
+      NodeFile own, NodeStarts known, NodeWord word, List<NodeWord> words, long nowNanos) {
+    UUID run = word.starts().now().run();
+    if (!known.trusts(word.starts())) {
+      return false;
+    }
+    Set<UUID> seenRuns = known.seenRuns();
+    if (seenRuns.contains(run)) {
+      return true;
+    }
+    boolean chooses = own.nodes().size() < 3;
+    for (NodeWord other : words) {
+      if (!known.trusts(other.starts())) {
+        continue;
+      }
+      if (other.uuid().equals(word.uuid())) {
+        if (seenRuns.contains(other.starts().now().run())) {
+          return false; // the directory was copied from a node that still runs
+        }
+      } else if (own.nodes().indexOf(other.uuid()) + 1 > own.id()) {
+        chooses = true;
+      }
+    }
+    return chooses || nowNanos - heardNanos.get(run) >= HEARING_NANOS;
+  }
+
+  /** Writes the file if a beat is due, or if other starts count from now on. */
+  private NodeFile written(NodeFile own, NodeStarts next, long nowNanos) {
+    NodeFile unmarked = own.with(next);
+    boolean isBeat = nowNanos - beatNanos >= BEAT_NANOS && !next.outdated();
+    if (!isBeat && !next.outdated() && next.seenRuns().equals(own.starts().seenRuns())) {
+      return unmarked;
+    }
+    NodeFile marked = unmarked;
+    if (isBeat) {
+      beatNanos = nowNanos;
+      marked = own.with(hasStarted ? next.beaten() : next.started());
+    }
+    try {
+      files.write(marked);
+      hasStarted |= isBeat;
+      isDiskRefusing = false;
+      return marked;
+    } catch (IOException e) {
+      if (!isDiskRefusing) {
+        LOG.warn("starts of nodes cannot be noted, so older copies may pass: {}", e.toString());
+      }
+      isDiskRefusing = true;
+      return unmarked;
+    }
+  }
+}
