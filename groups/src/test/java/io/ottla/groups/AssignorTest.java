@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.groups.state.Group;
 import io.ottla.groups.state.TopicPartition;
+import io.ottla.testkit.Seeds;
 import java.util.HashMap;
 import java.util.IntSummaryStatistics;
 import java.util.List;
@@ -21,23 +22,22 @@ class AssignorTest {
 
   @Test
   void aJoinMovesAsFewPartitionsAsBalanceNeeds() {
-    long seed = Long.getLong("ottla.seed", System.nanoTime());
-    Random random = new Random(seed);
-    for (int run = 0; run < 200; run++) {
-      int partitions = 1 + random.nextInt(40);
-      int members = 1 + random.nextInt(12);
-      SortedMap<TopicPartition, String> before = assign(partitions, members, Map.of());
-      SortedMap<TopicPartition, String> after = assign(partitions, members + 1, before);
+    Seeds.tryEach(
+        seed -> {
+          Random random = new Random(seed);
+          int partitions = 1 + random.nextInt(40);
+          int members = 1 + random.nextInt(12);
+          SortedMap<TopicPartition, String> before = assign(partitions, members, Map.of());
+          SortedMap<TopicPartition, String> after = assign(partitions, members + 1, before);
 
-      long moved =
-          before.entrySet().stream()
-              .filter(e -> !after.get(e.getKey()).equals(e.getValue()))
-              .count();
-      assertThat(moved).as("seed %d", seed).isEqualTo(partitions / (members + 1));
-      checkEven(after, partitions, members + 1, seed);
-      SortedMap<TopicPartition, String> left = assign(partitions, members, after);
-      checkEven(left, partitions, members, seed);
-    }
+          long moved =
+              before.entrySet().stream()
+                  .filter(e -> !after.get(e.getKey()).equals(e.getValue()))
+                  .count();
+          assertThat(moved).isEqualTo(partitions / (members + 1));
+          checkEven(after, partitions, members + 1);
+          checkEven(assign(partitions, members, after), partitions, members);
+        });
   }
 
   @Test
@@ -89,14 +89,14 @@ class AssignorTest {
   }
 
   private static void checkEven(
-      SortedMap<TopicPartition, String> owners, int partitions, int members, long seed) {
-    assertThat(owners).as("seed %d", seed).hasSize(partitions);
+      SortedMap<TopicPartition, String> owners, int partitions, int members) {
+    assertThat(owners).hasSize(partitions);
     Map<String, Integer> loads = new HashMap<>();
     for (int i = 0; i < members; i++) {
       loads.put("m" + i, 0);
     }
     owners.values().forEach(id -> loads.merge(id, 1, Integer::sum));
     IntSummaryStatistics summary = loads.values().stream().mapToInt(n -> n).summaryStatistics();
-    assertThat(summary.getMax() - summary.getMin()).as("seed %d", seed).isLessThanOrEqualTo(1);
+    assertThat(summary.getMax() - summary.getMin()).isLessThanOrEqualTo(1);
   }
 }

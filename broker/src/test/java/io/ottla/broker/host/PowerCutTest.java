@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class PowerCutTest {
   private static final int CUTS = Integer.getInteger("ottla.power.cuts", 120);
-  private static final long SEED = Long.getLong("ottla.seed", 1);
+  private static final long SEED = Long.getLong("ottla.seed", System.nanoTime());
   private static final int START_EVERY = 60;
   private static final int CUTS_OF_A_MOMENT = 4;
 
