@@ -3,6 +3,7 @@
 produce SERVERS TOPIC COUNT          sends COUNT records with keys and headers
 consume SERVERS TOPIC GROUP          reads what the group has not committed, and commits it
 number  SERVERS TOPIC                sends 0, 1, 2... to partition 0 until standard input ends; says how many are acknowledged
+topics  SERVERS                      prints each topic with the number of its partitions
 transact SERVERS                     begins to use transactions, and prints why it may not
 """
 import sys
@@ -10,6 +11,7 @@ import threading
 import time
 
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer
+from confluent_kafka.admin import AdminClient
 
 
 def fail_on_error(error, _):
@@ -90,6 +92,12 @@ def number(servers, topic):
     print(f"sent {sent}", flush=True)
 
 
+def topics(servers):
+    admin = AdminClient({"bootstrap.servers": servers})
+    for name, topic in admin.list_topics(timeout=60).topics.items():
+        print(name, len(topic.partitions))
+
+
 def transact(servers):
     producer = Producer({"bootstrap.servers": servers, "transactional.id": "t"})
     try:
@@ -99,4 +107,4 @@ def transact(servers):
 
 
 if __name__ == "__main__":
-    {"produce": produce, "consume": consume, "number": number, "transact": transact}[sys.argv[1]](*sys.argv[2:])
+    {"produce": produce, "consume": consume, "number": number, "topics": topics, "transact": transact}[sys.argv[1]](*sys.argv[2:])

@@ -38,6 +38,13 @@ record Judge(String name, List<String> command) {
     return new Judge(program, List.of("/usr/bin/python3", script(program + ".py")));
   }
 
+  /** Returns this module's program for librdkafka, run by a current release of confluent-kafka. */
+  static Judge confluentKafka() {
+    return new Judge(
+        "confluent_kafka",
+        List.of(TARGET.resolve("kafka-conda/bin/python").toString(), script("librdkafka.py")));
+  }
+
   /** Returns a program of this module for Node. */
   static Judge node(String program) {
     return new Judge(

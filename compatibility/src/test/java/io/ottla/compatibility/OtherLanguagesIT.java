@@ -48,6 +48,7 @@ class OtherLanguagesIT {
   static Stream<Judge> clients() {
     return Stream.of(
         Judge.python("librdkafka"),
+        Judge.confluentKafka(),
         Judge.python("kafka_python"),
         Judge.node("kafkajs"),
         Judge.node("platformatic"));
@@ -70,6 +71,19 @@ class OtherLanguagesIT {
         .containsExactlyInAnyOrderElementsOf(
             IntStream.range(0, RECORDS).mapToObj(i -> "k%1$d v%1$d h%1$d".formatted(i)).toList());
     assertThat(second.strip()).isEqualTo("k0 v0 h0");
+  }
+
+  @Test
+  void aCurrentLibrdkafkaListsTopicsAndSubscribesByPattern()
+      throws IOException, InterruptedException {
+    Judge client = Judge.confluentKafka();
+    String servers = cluster.bootstrapServers();
+    cluster.createTopic("matched-1", 2);
+    client.run("produce", servers, "matched-1", "1");
+
+    assertThat(client.run("topics", servers).lines()).contains("matched-1 2", COMPACTED + " 1");
+    assertThat(client.run("consume", servers, "^matched-.*", "by-pattern").lines())
+        .containsExactly("k0 v0 h0");
   }
 
   /** Publishes new values for a few keys, into segments so small that most are soon compacted. */
