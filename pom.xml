@@ -46,6 +46,7 @@
     <ratis.version>3.3.0</ratis.version>
     <helidon.version>4.5.0</helidon.version>
     <jackson.version>3.1.0</jackson.version>
+    <re2j.version>1.8</re2j.version>
     <sqlite-jdbc.version>3.53.2.0</sqlite-jdbc.version>
     <lz4-java.version>1.13.0</lz4-java.version>
     <zstd-jni.version>1.5.7-28</zstd-jni.version>
@@ -150,6 +151,7 @@
       <dependency><groupId>tools.jackson</groupId><artifactId>jackson-bom</artifactId><version>${jackson.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>${junit.version}</version><type>pom</type><scope>import</scope></dependency>
 
+      <dependency><groupId>com.google.re2j</groupId><artifactId>re2j</artifactId><version>${re2j.version}</version></dependency>
       <dependency><groupId>org.xerial</groupId><artifactId>sqlite-jdbc</artifactId><version>${sqlite-jdbc.version}</version></dependency>
       <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>${lz4-java.version}</version></dependency>
       <dependency><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><version>${zstd-jni.version}</version></dependency>

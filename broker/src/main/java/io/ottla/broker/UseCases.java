@@ -34,6 +34,7 @@ import io.ottla.broker.host.Deployment;
 import io.ottla.broker.membership.CoordinatedGroups;
 import io.ottla.broker.membership.GroupMembership;
 import io.ottla.broker.membership.GroupOffsets;
+import io.ottla.broker.membership.TopicPatterns;
 import io.ottla.broker.node.Nodes;
 import io.ottla.broker.observe.ActivityRecorder;
 import io.ottla.broker.observe.DescribeHistory;
@@ -136,7 +137,8 @@ public record UseCases(
             new AllocateProducerId(deployment),
             new PollEvents(deployment, coordinators, batches),
             new StreamEvents(deployment, coordinators, batches),
-            new CommitOffsets(deployment, coordinators))
+            new CommitOffsets(deployment, coordinators),
+            new TopicPatterns())
         .useCases(Rights.ALL);
   }
 
@@ -171,7 +173,8 @@ public record UseCases(
       AllocateProducerId producerIds,
       PollEvents poll,
       StreamEvents stream,
-      CommitOffsets commit) {
+      CommitOffsets commit,
+      TopicPatterns patterns) {
 
     /** Returns the topics and clusters as a caller with these rights finds them for this action. */
     private TopicDirectory directory(Rights rights, Action action) {
@@ -224,7 +227,7 @@ public record UseCases(
           new SeekConsumer(consumed, coordinators),
           new DescribeGroups(described, coordinators),
           new DeleteGroup(deployment, coordinators),
-          new GroupMembership(consumed, coordinators),
+          new GroupMembership(consumed, coordinators, patterns),
           new GroupOffsets(consumed, described, coordinators),
           new CoordinatedGroups(described, directory(rights, Action.OPERATE), coordinators),
           new DescribeNodes(deployment),

@@ -17,6 +17,7 @@ import io.ottla.groups.decision.UnusedGroups;
 import io.ottla.groups.state.Group;
 import io.ottla.groups.state.GroupHeader;
 import io.ottla.groups.state.GroupRecord;
+import io.ottla.groups.state.GroupSize;
 import io.ottla.groups.state.Member;
 import io.ottla.groups.state.Ownership;
 import io.ottla.groups.state.StartFrom;
@@ -88,7 +89,8 @@ public final class ConsumerCoordinator {
     if (request.epoch() < 0) {
       return leave(draft, request, topics);
     }
-    if (request.epoch() > 0 && !knowsPartitionsOf(request)) {
+    boolean isMatched = request.matches().pattern().equals(request.patternIn(draft.group()));
+    if (!isMatched || (request.epoch() > 0 && !knowsPartitionsOf(request))) {
       return refused(ClassicRefusal.STATE_UNKNOWN);
     }
     Member member = member(draft, request, nowMs);
@@ -104,7 +106,7 @@ public final class ConsumerCoordinator {
     if (isChanged || hasLetGo || !balanced.contains(request.group(), topics)) {
       balanced.balance(draft, topics);
     }
-    if ((isJoining || isChanged) && Refusals.tooLarge(draft, room).isPresent()) {
+    if ((isJoining || isChanged) && isTooLarge(draft)) {
       end(request.group(), member.id());
       balanced.forget(request.group());
       return refused(ClassicRefusal.GROUP_FULL);
@@ -116,6 +118,12 @@ public final class ConsumerCoordinator {
     Optional<Set<TopicPartition>> assigned =
         session.tell(new TreeSet<>(now.assigned().keySet()), isFull);
     return decide(draft, new Ready<>(new ConsumerPlace(now.generation(), assigned)));
+  }
+
+  /** A pattern may stand for more topics than one record holds. */
+  private boolean isTooLarge(Draft draft) {
+    return Refusals.tooLarge(draft, room).isPresent()
+        || !draft.records().stream().allMatch(GroupSize::fits);
   }
 
   /**
@@ -171,14 +179,15 @@ public final class ConsumerCoordinator {
   private Member member(Draft draft, ConsumerRequest request, long nowMs) {
     Optional<Member> known = draft.group().member(request.memberId());
     boolean isJoining = request.epoch() == ConsumerRequest.JOINS;
-    List<String> topics =
-        request
-            .topics()
-            .or(() -> known.map(member -> member.subscription().topics()))
-            .orElse(List.of());
+    List<String> names =
+        request.topics().or(() -> known.map(ConsumerMetadata::namedTopics)).orElse(List.of());
+    List<String> topics = new ArrayList<>(names);
+    topics.addAll(request.matches().topics());
+    ConsumerMetadata before = isJoining ? request.metadata() : ConsumerMetadata.of(known.orElseThrow());
+    String metadata = before.reading(request.matches().pattern(), names).toJson();
     Subscription subscription = new Subscription(topics, StartFrom.LATEST, SESSION_MS, false);
     if (!isJoining) {
-      return known.orElseThrow().withSubscription(subscription);
+      return known.orElseThrow().withSubscription(subscription).withMetadata(metadata);
     }
     sessions.getOrDefault(request.group(), new HashMap<>()).remove(request.memberId());
     Optional<Member> former = ofInstance(draft.group(), request.metadata().instanceId());
@@ -199,7 +208,7 @@ public final class ConsumerCoordinator {
             .filter(member -> ConsumerMetadata.of(member).isAway())
             .map(Member::owned)
             .orElseGet(TreeMap::new),
-        request.metadata().toJson(),
+        metadata,
         Map.of());
   }
 

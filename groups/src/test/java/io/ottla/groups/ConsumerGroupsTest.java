@@ -2,11 +2,13 @@ package io.ottla.groups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.groups.ConsumerRequest.Matches;
 import io.ottla.groups.classic.ClassicRefusal;
 import io.ottla.groups.classic.ClassicReply;
 import io.ottla.groups.classic.ClassicReply.Ready;
 import io.ottla.groups.classic.ClassicRequest;
 import io.ottla.groups.state.CommittedOffset;
+import io.ottla.groups.state.Group;
 import io.ottla.groups.state.TopicPartition;
 import java.util.List;
 import java.util.Optional;
@@ -185,5 +187,34 @@ class ConsumerGroupsTest {
     beat("a", same.epoch());
 
     assertThat(beat("c", third.epoch()).assigned().orElse(Set.of())).hasSize(2);
+  }
+
+  private ClassicReply<ConsumerPlace> beat(int epoch, Optional<String> pattern, Matches matches) {
+    var metadata = new ConsumerMetadata("a", "h", Optional.empty(), 600_000, false);
+    Optional<List<String>> names = Optional.of(List.of("t")).filter(_ -> epoch == 0);
+    var request =
+        new ConsumerRequest(
+            ClassicWorld.GROUP, "a", epoch, metadata, names, pattern, matches, Optional.of(Set.of()));
+    return world.now(world.coordinators.consumer().heartbeat(request, world, ++world.nowMs));
+  }
+
+  private List<String> subscribed() {
+    Group group = world.table.group(ClassicWorld.GROUP).orElseThrow();
+    return group.member("a").orElseThrow().subscription().topics();
+  }
+
+  @Test
+  void namesStayWhileTheMatchesOfAPatternChange() {
+    beat(ConsumerRequest.JOINS, Optional.of(".*"), new Matches(".*", List.of("t", "u")));
+    assertThat(subscribed()).containsExactly("t", "u");
+    world.failOver();
+
+    assertThat(beat(1, Optional.empty(), Matches.NONE))
+        .isEqualTo(ClassicReply.refused(ClassicRefusal.STATE_UNKNOWN));
+    beat(1, Optional.empty(), new Matches(".*", List.of("v")));
+    assertThat(subscribed()).containsExactly("t", "v");
+
+    beat(1, Optional.of(""), Matches.NONE);
+    assertThat(subscribed()).containsExactly("t");
   }
 }

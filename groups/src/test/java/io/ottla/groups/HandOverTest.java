@@ -10,6 +10,8 @@ import io.ottla.groups.GroupReply.PollPlan;
 import io.ottla.groups.cursor.Cursor;
 import io.ottla.groups.decision.Decision;
 import io.ottla.groups.decision.GroupRefusal;
+import io.ottla.groups.state.CommittedOffset;
+import io.ottla.groups.state.GroupRecord;
 import io.ottla.groups.state.StartFrom;
 import io.ottla.groups.state.Subscription;
 import io.ottla.groups.state.TopicPartition;
@@ -44,6 +46,15 @@ class HandOverTest {
 
     assertThat(taken.membership().assigned().keySet()).isEqualTo(moving);
     assertThat(taken.positions().values()).containsOnly(3L);
+  }
+
+  @Test
+  void aNegativeCommitOfKafkasClientsIsNone() {
+    TopicPartition first = world.partition("liked", 0);
+    var earliest = CommittedOffset.of("liked", -2, -1, "", world.nowMs);
+    world.store(List.of(new GroupRecord.OffsetSet("g", first, earliest)));
+
+    assertThat(world.plan(polling("g", "1", "liked")).starts()).containsKey(first);
   }
 
   @Test

@@ -155,7 +155,7 @@ final class World implements Topics, LogBounds {
     }
   }
 
-  private void store(List<GroupRecord> records) {
+  void store(List<GroupRecord> records) {
     List<GroupTable.KeyValue> stored = new ArrayList<>();
     for (GroupRecord record : records) {
       ByteBuffer key = GroupRecordJson.key(record);

@@ -300,7 +300,7 @@ public final class ClusterBackup implements AutoCloseable {
     List<Commit> commits = new ArrayList<>();
     for (Map.Entry<TopicPartition, CommittedOffset> entry : group.offsets().entrySet()) {
       Commit end = ends.get(entry.getKey());
-      if (end != null) {
+      if (end != null && entry.getValue().offset() >= 0) {
         CommittedOffset committed = entry.getValue();
         long offset = Math.min(bounds.stillIs(entry.getKey(), committed), end.offset());
         commits.add(new Commit(end.topic(), end.partition(), offset, committed.metadata()));

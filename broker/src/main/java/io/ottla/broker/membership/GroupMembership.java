@@ -13,6 +13,7 @@ import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.groups.ConsumerPlace;
 import io.ottla.groups.ConsumerRequest;
+import io.ottla.groups.ConsumerRequest.Matches;
 import io.ottla.groups.GroupReply.MemberName;
 import io.ottla.groups.classic.ClassicReply;
 import io.ottla.groups.classic.ClassicReply.Done;
@@ -23,12 +24,14 @@ import io.ottla.groups.classic.ClassicReply.Ticket;
 import io.ottla.groups.classic.ClassicReply.Waiting;
 import io.ottla.groups.classic.ClassicRequest;
 import io.ottla.groups.decision.Decision;
+import io.ottla.groups.state.Group;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Lets clients be members of classic groups. A join waits for the other members, and a sync for the
@@ -40,8 +43,10 @@ public final class GroupMembership {
 
   private final TopicDirectory directory;
   private final GroupCoordinators coordinators;
+  private final TopicPatterns patterns;
 
-  public GroupMembership(TopicDirectory directory, GroupCoordinators coordinators) {
+  public GroupMembership(TopicDirectory directory, GroupCoordinators coordinators, TopicPatterns patterns) {
+    this.patterns = patterns;
     this.directory = directory;
     this.coordinators = coordinators;
   }
@@ -93,12 +98,34 @@ public final class GroupMembership {
       ServingCluster cluster, ConsumerRequest request) {
     Optional<Refusal> refusal =
         refusalToRead(cluster, request.group(), request.topics().orElse(List.of()));
-    return refusal.isPresent()
-        ? Answer.refused(refusal.get())
-        : coordinators
-            .of(cluster, request.group())
-            .decide(s -> s.coordinators().consumer().heartbeat(request, s.topics(), s.nowMs()))
-            .then(granted -> Answer.ok(granted.value()));
+    if (refusal.isPresent()) {
+      return Answer.refused(refusal.get());
+    }
+    CoordinatorRunner runner = coordinators.of(cluster, request.group());
+    return withMatches(cluster, runner, request)
+        .then(
+            whole ->
+                runner.decide(s -> s.coordinators().consumer().heartbeat(whole, s.topics(), s.nowMs())))
+        .then(granted -> Answer.ok(granted.value()));
+  }
+
+  /**
+   * Adds the topics that the member's pattern stands for, as far as the caller may read them in the
+   * group. If the coordinator knows of another pattern, it has the member say everything again.
+   */
+  private Answer<ConsumerRequest> withMatches(
+      ServingCluster cluster, CoordinatorRunner runner, ConsumerRequest request) {
+    String group = request.group();
+    String pattern =
+        request.patternIn(runner.groups().flatMap(all -> all.group(group)).orElse(Group.empty(group)));
+    if (pattern.isEmpty() || request.epoch() < 0) {
+      return Answer.ok(request);
+    }
+    Predicate<String> isAllowed =
+        topic -> directory.permit().coversTopicIn(cluster.name(), topic, group);
+    return patterns
+        .matches(cluster, pattern)
+        .then(all -> Answer.ok(request.with(new Matches(pattern, all.stream().filter(isAllowed).toList()))));
   }
 
   /** Removes members from their group. */

@@ -56,7 +56,7 @@ public final class GroupOffsets {
   /**
    * An offset to commit.
    *
-   * @param offset from 0; may lie beyond the partition's end
+   * @param offset any number, as with Kafka. kafkajs commits -2 for the earliest offset
    * @param leaderEpoch the leader epoch of the last record read, -1 if not known
    * @param metadata the caller's own text; empty if there is none
    */
@@ -134,8 +134,8 @@ public final class GroupOffsets {
       return Answer.refused(RefusalCode.FORBIDDEN, "no right to the topic");
     }
     int metadataBytes = commit.metadata().getBytes(StandardCharsets.UTF_8).length;
-    if (metadataBytes > PartitionOffset.MAX_METADATA_BYTES || commit.offset() < 0) {
-      return Answer.refused(RefusalCode.INVALID_REQUEST, "bad metadata or offset");
+    if (metadataBytes > PartitionOffset.MAX_METADATA_BYTES) {
+      return Answer.refused(RefusalCode.INVALID_REQUEST, "the metadata is too long");
     }
     return Consumers.topic(cluster, partition.topic())
         .then(

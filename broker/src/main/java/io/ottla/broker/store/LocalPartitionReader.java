@@ -71,7 +71,7 @@ final class LocalPartitionReader implements PartitionReader {
   @Override
   public int epochBefore(UUID topicId, int partition, long offset) {
     PartitionReplica replica = store.find(topicId, partition);
-    return replica == null || offset == 0 || offset > replica.endOffset()
+    return replica == null || offset <= 0 || offset > replica.endOffset()
         ? -1
         : replica.log().epochs().epochAt(offset - 1);
   }

@@ -208,8 +208,8 @@ public final class ClassicCoordinator {
         (partition, topic) -> {
           if (isRead(draft.group(), group, topic)) {
             stay.add(partition);
-          } else {
-            draft.group().offset(partition).ifPresent(offset -> gone.put(partition, offset));
+          } else if (draft.group().offsets().containsKey(partition)) {
+            gone.put(partition, draft.group().offsets().get(partition));
           }
         });
     gone.forEach((p, o) -> draft.add(new GroupRecord.OffsetRemoved(name, p, o.topic())));

@@ -10,7 +10,7 @@ import java.util.TreeMap;
  *
  * @param header empty if only commits or members of the group are known
  * @param members by id
- * @param offsets the group's commits
+ * @param offsets the group's commits, including the negative ones of Kafka's clients
  */
 public record Group(
     String name,
@@ -68,8 +68,9 @@ public record Group(
     return Optional.ofNullable(members.get(id));
   }
 
+  /** Returns the commit from which the group continues. A negative one is none. */
   public Optional<CommittedOffset> offset(TopicPartition partition) {
-    return Optional.ofNullable(offsets.get(partition));
+    return Optional.ofNullable(offsets.get(partition)).filter(commit -> commit.offset() >= 0);
   }
 
   public boolean hasActiveMembers() {

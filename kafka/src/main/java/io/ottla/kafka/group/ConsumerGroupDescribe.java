@@ -94,7 +94,8 @@ final class ConsumerGroupDescribe implements Handler<ConsumerGroupDescribeReques
         .setMemberEpoch(epoch)
         .setClientId(metadata.clientId())
         .setClientHost(metadata.host())
-        .setSubscribedTopicNames(member.subscription().topics())
+        .setSubscribedTopicNames(ConsumerMetadata.namedTopics(member))
+        .setSubscribedTopicRegex(metadata.pattern().isEmpty() ? null : metadata.pattern())
         .setAssignment(assignment(member, _ -> true))
         .setTargetAssignment(assignment(member, owned -> !owned.revoking()))
         .setMemberType(CONSUMER_MEMBER);

@@ -2,6 +2,8 @@ package io.ottla.kafka.group;
 
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
+import io.ottla.broker.answer.RefusalCode;
+import io.ottla.broker.membership.TopicPatterns;
 import io.ottla.groups.ConsumerCoordinator;
 import io.ottla.groups.ConsumerMetadata;
 import io.ottla.groups.ConsumerPlace;
@@ -27,8 +29,7 @@ import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Answers the members of the consumer protocol (KIP-848), which join, change and leave by their
- * heartbeats. Subscriptions by a pattern that the server evaluates are refused, and so are other
- * assignors. Stateless.
+ * heartbeats. Other assignors than one are refused. Stateless.
  */
 final class ConsumerGroupHeartbeat implements Handler<ConsumerGroupHeartbeatRequestData> {
   /** The name of the only way in which the server spreads partitions over members. */
@@ -40,12 +41,6 @@ final class ConsumerGroupHeartbeat implements Handler<ConsumerGroupHeartbeatRequ
     Optional<Errors> elsewhere = GroupErrors.elsewhere(call.seat(), asked.groupId());
     if (elsewhere.isPresent()) {
       return refused(elsewhere.get(), elsewhere.get().message());
-    }
-    String pattern = asked.subscribedTopicRegex();
-    if (pattern != null && !pattern.isEmpty()) {
-      return refused(
-          Errors.INVALID_REGULAR_EXPRESSION,
-          "patterns are not evaluated here: subscribe to names, or to a pattern of the client's");
     }
     String assignor = asked.serverAssignor();
     if (assignor != null && !assignor.equals(ASSIGNOR)) {
@@ -67,11 +62,13 @@ final class ConsumerGroupHeartbeat implements Handler<ConsumerGroupHeartbeatRequ
                 asked.rebalanceTimeoutMs(),
                 false),
             Optional.ofNullable(asked.subscribedTopicNames()),
+            Optional.ofNullable(asked.subscribedTopicRegex()),
+            ConsumerRequest.Matches.NONE,
             Optional.ofNullable(asked.topicPartitions()).map(ConsumerGroupHeartbeat::owned));
     var answer =
         call.client().useCases().groupMembership().heartbeat(call.seat().cluster(), request);
-    if (answer instanceof Answer.Refused<?>(Refusal refusal) && refusal.isInField("topic")) {
-      return refused(Errors.TOPIC_AUTHORIZATION_FAILED, refusal.detail());
+    if (answer instanceof Answer.Refused<?>(Refusal refusal)) {
+      return refused(error(refusal), refusal.detail());
     }
     Optional<ConsumerPlace> place = GroupErrors.value(answer);
     if (place.isEmpty()) {
@@ -84,6 +81,15 @@ final class ConsumerGroupHeartbeat implements Handler<ConsumerGroupHeartbeatRequ
             .setMemberEpoch(place.get().epoch())
             .setHeartbeatIntervalMs(ConsumerCoordinator.HEARTBEAT_MS)
             .setAssignment(place.get().assigned().map(ConsumerGroupHeartbeat::of).orElse(null)));
+  }
+
+  private static Errors error(Refusal refusal) {
+    if (refusal.isInField(TopicPatterns.FIELD)) {
+      return Errors.INVALID_REGULAR_EXPRESSION;
+    }
+    return refusal.code() == RefusalCode.FORBIDDEN && refusal.isInField("topic")
+        ? Errors.TOPIC_AUTHORIZATION_FAILED
+        : GroupErrors.of(refusal.code());
   }
 
   private static Set<TopicPartition> owned(

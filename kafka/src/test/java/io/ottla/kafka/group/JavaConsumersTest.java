@@ -11,8 +11,13 @@ import io.ottla.broker.consumer.ConsumerMembership;
 import io.ottla.broker.consumer.ConsumerSettings;
 import io.ottla.broker.consumer.CreateConsumer;
 import io.ottla.broker.fetch.StartFrom;
+import io.ottla.broker.membership.GroupOffsets;
 import io.ottla.broker.offset.CommitRequest;
 import io.ottla.broker.offset.CommitRequest.PartitionOffset;
+import io.ottla.broker.offset.OffsetsRequest;
+import io.ottla.groups.classic.ClassicRequest.Caller;
+import io.ottla.groups.classic.ClassicRequest.NamedPartition;
+import io.ottla.groups.state.CommittedOffset;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,6 +36,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.consumer.CommitFailedException;
@@ -41,12 +47,14 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.consumer.RoundRobinAssignor;
 import org.apache.kafka.clients.consumer.StickyAssignor;
+import org.apache.kafka.clients.consumer.SubscriptionPattern;
 import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.FencedInstanceIdException;
 import org.apache.kafka.common.errors.InconsistentGroupProtocolException;
+import org.apache.kafka.common.errors.InvalidRegularExpression;
 import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.UnsupportedAssignorException;
@@ -169,6 +177,78 @@ class JavaConsumersTest {
       assertThat(seen.type()).isEqualTo(GroupType.CONSUMER);
       assertThat(seen.members()).hasSize(1);
     }
+  }
+
+  @Test
+  void aConsumerOfTheNewerProtocolThatDropsATopicKeepsItsCommits() {
+    for (String topic : List.of("kept", "dropped")) {
+      served.createTopic(topic, 2);
+      served.publish(topic, 0, 0, 10);
+      served.publish(topic, 1, 0, 10);
+    }
+    Map<String, Object> settings = new HashMap<>(NEWER);
+    settings.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, true);
+    settings.put(ConsumerConfig.AUTO_COMMIT_INTERVAL_MS_CONFIG, 600_000);
+    try (var consumer = consumer("drops", settings)) {
+      consumer.subscribe(List.of("kept", "dropped"));
+      read(consumer, 40);
+      consumer.subscribe(List.of("kept"));
+      until(() -> topics(consumer).equals(Set.of("kept")), consumer);
+    }
+
+    assertThat(value(served.uses.groupOffsets().fetch(served.cluster(), "drops")).values())
+        .map(CommittedOffset::offset)
+        .containsExactly(10L, 10L, 10L, 10L);
+  }
+
+  private static Set<String> topics(KafkaConsumer<String, String> consumer) {
+    return consumer.assignment().stream().map(TopicPartition::topic).collect(Collectors.toSet());
+  }
+
+  @Test
+  void theServerFollowsAPatternWhileTopicsComeAndGo() throws Exception {
+    served.createTopic("orders-eu", 1);
+    served.createTopic("old-orders", 1);
+    served.publish("orders-eu", 0, 0, 1);
+    try (Admin admin = admin();
+        var consumer = consumer("pattern", NEWER)) {
+      consumer.subscribe(new SubscriptionPattern("orders.*|__.*"));
+      assertThat(read(consumer, 1).getFirst().topic()).isEqualTo("orders-eu");
+
+      served.createTopic("orders-us", 1);
+      served.publish("orders-us", 0, 0, 1);
+      assertThat(read(consumer, 1).getFirst().topic()).isEqualTo("orders-us");
+
+      admin.deleteTopics(List.of("orders-eu")).all().get();
+      until(() -> topics(consumer).equals(Set.of("orders-us")), consumer);
+
+      consumer.subscribe(new SubscriptionPattern("orders("));
+      assertThatThrownBy(() -> until(() -> false, consumer))
+          .isInstanceOf(InvalidRegularExpression.class);
+    }
+  }
+
+  /** kafkajs commits -2 for the earliest offset and -1 for the latest, and reads them back. */
+  @Test
+  void aNegativeCommitIsKeptForKafkasClientsAndIsNoneOverHttp() {
+    GroupOffsets offsets = served.uses.groupOffsets();
+    var first = new NamedPartition("t", 0);
+    var nobody = new Caller("", Optional.empty());
+    for (long offset : new long[] {7, -1, -2}) {
+      var commits = List.of(new GroupOffsets.Commit(first, offset, -1, ""));
+      var request = new GroupOffsets.CommitRequest("negative", nobody, -1, commits);
+      assertThat(value(offsets.commit(served.cluster(), request)).refusals())
+          .containsExactly(Optional.empty());
+      assertThat(value(offsets.fetch(served.cluster(), "negative")).get(first).offset())
+          .isEqualTo(offset);
+    }
+
+    var ofGroup = new OffsetsRequest.OfGroup(Optional.empty(), "negative", Optional.of("t"));
+    var progress = value(served.uses.describeOffsets().describe(ofGroup)).partitions().getFirst();
+    assertThat(progress.committed()).isEmpty();
+    assertThat(progress.lag()).isEqualTo(EVENTS);
+    value(offsets.forget(served.cluster(), "negative", List.of(first)));
+    assertThat(value(offsets.fetch(served.cluster(), "negative"))).isEmpty();
   }
 
   @Test

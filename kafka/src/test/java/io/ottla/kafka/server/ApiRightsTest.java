@@ -24,6 +24,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.ConsumerProtocolSubscription;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
@@ -389,6 +390,23 @@ class ApiRightsTest {
     assertThat(committed("shop-1", two).errorCode())
         .isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED.code());
     assertThat(committed("shop-1", "operator").committedOffset()).isEqualTo(5);
+  }
+
+  @Test
+  void aPatternMatchesOnlyTopicsThatTheMemberMayReadInItsGroup() {
+    String two = "consume:orders@billing-* consume:other@shop-*";
+
+    assertThat(assignedByPattern("billing-1", two)).hasSize(1);
+    assertThat(assignedByPattern("shop-4", two)).isEmpty();
+  }
+
+  private static List<?> assignedByPattern(String group, String rights) {
+    var request = joining(group).setSubscribedTopicRegex("(^ord.*)");
+    var answer =
+        (ConsumerGroupHeartbeatResponseData)
+            answer(Row.ofGroup(ApiKeys.CONSUMER_GROUP_HEARTBEAT, 1, request), rights);
+    assertThat(Errors.forCode(answer.errorCode())).isEqualTo(Errors.NONE);
+    return answer.assignment().topicPartitions();
   }
 
   private static ConsumerGroupHeartbeatRequestData joining(String group, String... topics) {
