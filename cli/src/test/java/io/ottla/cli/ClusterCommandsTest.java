@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.cli.Shell.Ended;
 import io.ottla.testkit.FakeServer.Received;
 import java.io.IOException;
+import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -169,5 +170,26 @@ class ClusterCommandsTest {
 
     assertThat(ended.exitCode()).isZero();
     assertThat(ended.out()).contains("LIVE  READY", "yes   yes", "\nINSECURE: a\n");
+  }
+
+  @Test
+  void aRestoreLeavesCommitsOutUnderAnotherNameUnlessItIsAsked() {
+    for (String query : List.of("commits=true", "commits=false")) {
+      String restored = "{\"cluster\":\"c1\",\"topics\":[],\"groups\":0,\"left_out\":[]}";
+      shell.server.answer("POST /restore?" + query, 201, restored);
+      shell.server.answer("POST /restore?as=t&" + query, 201, restored);
+    }
+
+    shell.run("restore", "-");
+    shell.run("restore", "-", "--no-commits");
+    shell.run("restore", "-", "--as", "t");
+    shell.run("restore", "-", "--as", "t", "--commits");
+
+    assertThat(shell.server.requests())
+        .containsExactly(
+            "POST /restore?commits=true",
+            "POST /restore?commits=false",
+            "POST /restore?as=t&commits=false",
+            "POST /restore?as=t&commits=true");
   }
 }

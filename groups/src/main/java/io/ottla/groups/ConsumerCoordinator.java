@@ -183,7 +183,8 @@ public final class ConsumerCoordinator {
         request.topics().or(() -> known.map(ConsumerMetadata::namedTopics)).orElse(List.of());
     List<String> topics = new ArrayList<>(names);
     topics.addAll(request.matches().topics());
-    ConsumerMetadata before = isJoining ? request.metadata() : ConsumerMetadata.of(known.orElseThrow());
+    ConsumerMetadata before =
+        isJoining ? request.metadata() : ConsumerMetadata.of(known.orElseThrow());
     String metadata = before.reading(request.matches().pattern(), names).toJson();
     Subscription subscription = new Subscription(topics, StartFrom.LATEST, SESSION_MS, false);
     if (!isJoining) {

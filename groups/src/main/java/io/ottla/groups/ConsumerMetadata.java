@@ -15,7 +15,8 @@ import tools.jackson.databind.node.ObjectNode;
  * {"client_id":"app-1","host":"/127.0.0.1","instance_id":"a","rebalance_timeout_ms":300000,"away":false}
  * }</pre>
  *
- * A member with a pattern also has {@code "pattern":"orders.*","names":["stock"]}. Its subscription then has these names and the pattern's last matches.
+ * A member with a pattern also has {@code "pattern":"orders.*","names":["stock"]}. Its subscription
+ * then has these names and the pattern's last matches.
  *
  * @param host the client's address, for people
  * @param instanceId the name that a static member keeps when it is restarted
@@ -36,7 +37,11 @@ public record ConsumerMetadata(
 
   /** Creates the metadata of a member without a pattern. */
   public ConsumerMetadata(
-      String clientId, String host, Optional<String> instanceId, long rebalanceTimeoutMs, boolean isAway) {
+      String clientId,
+      String host,
+      Optional<String> instanceId,
+      long rebalanceTimeoutMs,
+      boolean isAway) {
     this(clientId, host, instanceId, rebalanceTimeoutMs, isAway, "", List.of());
   }
 
@@ -63,12 +68,15 @@ public record ConsumerMetadata(
   }
 
   ConsumerMetadata reading(String newPattern, List<String> named) {
-    List<String> beside = newPattern.isEmpty() ? List.of() : named.stream().sorted().distinct().toList();
-    return new ConsumerMetadata(clientId, host, instanceId, rebalanceTimeoutMs, isAway, newPattern, beside);
+    List<String> beside =
+        newPattern.isEmpty() ? List.of() : named.stream().sorted().distinct().toList();
+    return new ConsumerMetadata(
+        clientId, host, instanceId, rebalanceTimeoutMs, isAway, newPattern, beside);
   }
 
   ConsumerMetadata away(boolean goesAway) {
-    return new ConsumerMetadata(clientId, host, instanceId, rebalanceTimeoutMs, goesAway, pattern, names);
+    return new ConsumerMetadata(
+        clientId, host, instanceId, rebalanceTimeoutMs, goesAway, pattern, names);
   }
 
   String toJson() {

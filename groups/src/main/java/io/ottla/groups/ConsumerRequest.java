@@ -13,7 +13,8 @@ import java.util.Set;
  * @param epoch the newest generation that the member knows, or {@link #JOINS}, {@link #LEAVES} or
  *     {@link #GOES_AWAY}
  * @param topics the topics that it reads; empty if they have not changed
- * @param pattern the pattern of more topics that it reads, or {@code ""} for none; empty if it has not changed
+ * @param pattern the pattern of more topics that it reads, or {@code ""} for none; empty if it has
+ *     not changed
  * @param matches what the member's pattern stands for now
  * @param owned the partitions that it has now; empty if they have not changed
  */

@@ -194,7 +194,14 @@ class ConsumerGroupsTest {
     Optional<List<String>> names = Optional.of(List.of("t")).filter(_ -> epoch == 0);
     var request =
         new ConsumerRequest(
-            ClassicWorld.GROUP, "a", epoch, metadata, names, pattern, matches, Optional.of(Set.of()));
+            ClassicWorld.GROUP,
+            "a",
+            epoch,
+            metadata,
+            names,
+            pattern,
+            matches,
+            Optional.of(Set.of()));
     return world.now(world.coordinators.consumer().heartbeat(request, world, ++world.nowMs));
   }
 

@@ -3,8 +3,13 @@ package io.ottla.broker.backup;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
+import io.ottla.broker.coordinate.GroupRefusals;
+import io.ottla.broker.coordinate.LeaderWait;
 import io.ottla.broker.host.Cluster;
 import io.ottla.broker.host.Deployment;
+import io.ottla.broker.serve.DataGroup;
+import io.ottla.broker.store.LedReplica;
+import io.ottla.groups.state.Group;
 import io.ottla.metadata.Topic;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,7 +67,28 @@ public final class BackupCluster {
     }
   }
 
+  /** Looks at the commits before anything else, so that none is newer than topics or events. */
   private Answer<ClusterBackup> open(Cluster cluster, Request request) throws InterruptedException {
+    return switch (LeaderWait.in(cluster, () -> namedGroups(cluster))) {
+      case Answer.Ok<List<Group>>(List<Group> groups) -> open(cluster, groups, request);
+      case Answer.Refused<List<Group>>(Refusal refusal) -> Answer.refused(refusal);
+    };
+  }
+
+  private static Answer<List<Group>> namedGroups(Cluster cluster) {
+    List<Group> named = new ArrayList<>();
+    for (DataGroup dataGroup : cluster.dataGroups()) {
+      Optional<LedReplica> led = dataGroup.ledHere();
+      if (led.isEmpty()) {
+        return Answer.refused(GroupRefusals.noLeader("data group " + dataGroup.number()));
+      }
+      led.get().groups().groups().stream().filter(one -> !one.isOfOneAlone()).forEach(named::add);
+    }
+    return Answer.ok(named);
+  }
+
+  private Answer<ClusterBackup> open(Cluster cluster, List<Group> groups, Request request)
+      throws InterruptedException {
     if (!cluster.viewIsCurrent()) {
       return Answer.refused(
           Refusal.of(
@@ -98,6 +124,7 @@ public final class BackupCluster {
     return ClusterBackup.open(
         cluster,
         topics,
+        groups,
         request.topics().isEmpty(),
         request.bytesPerSecond(),
         () -> running.set(false));

@@ -6,10 +6,7 @@ import io.ottla.backup.BackupWriter;
 import io.ottla.backup.GroupCommits;
 import io.ottla.backup.GroupCommits.Commit;
 import io.ottla.broker.answer.Answer;
-import io.ottla.broker.answer.Refusal;
-import io.ottla.broker.coordinate.GroupRefusals;
 import io.ottla.broker.coordinate.LeaderBounds;
-import io.ottla.broker.coordinate.LeaderWait;
 import io.ottla.broker.host.Cluster;
 import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.store.PartitionId;
@@ -47,7 +44,10 @@ import org.slf4j.LoggerFactory;
  *
  * Below the ends in the heading, all replicas of a partition have the same batches until the
  * partition is written ({@link io.ottla.broker.serve.PartitionHolds}). So it does not matter which
- * replica leads. Commits are read after the ends, and one beyond an end is written as that end.
+ * replica leads.
+ *
+ * <p>The commits are older than the ends. So the backup has everything that a consumer has
+ * published before its commit. A commit beyond an end is written as that end.
  *
  * <h2>Threads</h2>
  *
@@ -66,6 +66,7 @@ public final class ClusterBackup implements AutoCloseable {
 
   private final Cluster cluster;
   private final List<Topic> topics;
+  private final List<Group> groups;
   private final BackupHeading heading;
   private final Runnable onClose;
   private final Pace pace;
@@ -91,12 +92,14 @@ public final class ClusterBackup implements AutoCloseable {
   private ClusterBackup(
       Cluster cluster,
       List<Topic> topics,
+      List<Group> groups,
       BackupHeading heading,
       Set<PartitionId> held,
       long bytesPerSecond,
       Runnable onClose) {
     this.cluster = cluster;
     this.topics = List.copyOf(topics);
+    this.groups = List.copyOf(groups);
     this.heading = heading;
     this.held = held;
     this.pace = new Pace(bytesPerSecond, ended);
@@ -106,11 +109,13 @@ public final class ClusterBackup implements AutoCloseable {
   /**
    * Holds the partitions and decides where the backup ends in them.
    *
+   * @param groups the consumer groups, as they were before this call
    * @param onClose called once, when an opened backup is closed
    */
   static Answer<ClusterBackup> open(
       Cluster cluster,
       List<Topic> topics,
+      List<Group> groups,
       boolean wholeCluster,
       long bytesPerSecond,
       Runnable onClose)
@@ -130,7 +135,7 @@ public final class ClusterBackup implements AutoCloseable {
                   heading ->
                       Answer.ok(
                           new ClusterBackup(
-                              cluster, topics, heading, held, bytesPerSecond, onClose)));
+                              cluster, topics, groups, heading, held, bytesPerSecond, onClose)));
       isOpen = opened instanceof Answer.Ok<ClusterBackup>;
       return opened;
     } finally {
@@ -259,7 +264,7 @@ public final class ClusterBackup implements AutoCloseable {
     }
   }
 
-  private void writeGroups(BackupWriter writer) throws IOException, GivenUpException {
+  private void writeGroups(BackupWriter writer) throws IOException {
     Map<TopicPartition, Commit> ends = new HashMap<>();
     for (int topic = 0; topic < topics.size(); topic++) {
       List<Range> ranges = heading.topics().get(topic).partitions();
@@ -269,29 +274,9 @@ public final class ClusterBackup implements AutoCloseable {
             new Commit(topics.get(topic).name(), partition, ranges.get(partition).endOffset(), ""));
       }
     }
-    for (DataGroup dataGroup : cluster.dataGroups()) {
-      for (Group group : groups(dataGroup)) {
-        if (!group.isOfOneAlone()) {
-          write(group, ends, new LeaderBounds(cluster), writer);
-        }
-      }
+    for (Group group : groups) {
+      write(group, ends, new LeaderBounds(cluster), writer);
     }
-  }
-
-  private List<Group> groups(DataGroup dataGroup) throws GivenUpException {
-    Answer<List<Group>> groups =
-        LeaderWait.in(
-            cluster,
-            () ->
-                dataGroup
-                    .ledHere()
-                    .map(led -> Answer.ok(List.copyOf(led.groups().groups())))
-                    .orElseGet(() -> Answer.refused(GroupRefusals.noLeader("a group"))));
-    return switch (groups) {
-      case Answer.Ok<List<Group>>(List<Group> found) -> found;
-      case Answer.Refused<List<Group>>(Refusal refusal) ->
-          throw new GivenUpException("consumer groups: " + refusal.detail());
-    };
   }
 
   private static void write(

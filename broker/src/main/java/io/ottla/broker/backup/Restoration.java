@@ -223,7 +223,9 @@ final class Restoration implements BackupContent, AutoCloseable {
 
   @Override
   public void group(GroupCommits group) throws IOException {
-    target().commits().commit(group);
+    if (request.restoresCommits()) {
+      target().commits().commit(group);
+    }
   }
 
   /**

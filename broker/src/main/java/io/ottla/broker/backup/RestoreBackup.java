@@ -34,10 +34,24 @@ public final class RestoreBackup {
    *     default the one in the backup
    * @param topics the names in the backup of the topics to restore; empty for all
    * @param as the new name of the topic, if only one is restored
+   * @param commits whether the commits of consumer groups are restored; empty for the usual choice
    */
-  public record Request(Optional<String> cluster, List<String> topics, Optional<String> as) {
+  public record Request(
+      Optional<String> cluster,
+      List<String> topics,
+      Optional<String> as,
+      Optional<Boolean> commits) {
     public Request {
       topics = List.copyOf(topics);
+    }
+
+    public Request(Optional<String> cluster, List<String> topics, Optional<String> as) {
+      this(cluster, topics, as, Optional.empty());
+    }
+
+    /** Groups do not read a copy under another name, so they would lag there for good. */
+    boolean restoresCommits() {
+      return commits.orElse(as.isEmpty());
     }
   }
 

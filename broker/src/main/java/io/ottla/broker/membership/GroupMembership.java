@@ -45,7 +45,8 @@ public final class GroupMembership {
   private final GroupCoordinators coordinators;
   private final TopicPatterns patterns;
 
-  public GroupMembership(TopicDirectory directory, GroupCoordinators coordinators, TopicPatterns patterns) {
+  public GroupMembership(
+      TopicDirectory directory, GroupCoordinators coordinators, TopicPatterns patterns) {
     this.patterns = patterns;
     this.directory = directory;
     this.coordinators = coordinators;
@@ -105,7 +106,8 @@ public final class GroupMembership {
     return withMatches(cluster, runner, request)
         .then(
             whole ->
-                runner.decide(s -> s.coordinators().consumer().heartbeat(whole, s.topics(), s.nowMs())))
+                runner.decide(
+                    s -> s.coordinators().consumer().heartbeat(whole, s.topics(), s.nowMs())))
         .then(granted -> Answer.ok(granted.value()));
   }
 
@@ -117,7 +119,8 @@ public final class GroupMembership {
       ServingCluster cluster, CoordinatorRunner runner, ConsumerRequest request) {
     String group = request.group();
     String pattern =
-        request.patternIn(runner.groups().flatMap(all -> all.group(group)).orElse(Group.empty(group)));
+        request.patternIn(
+            runner.groups().flatMap(all -> all.group(group)).orElse(Group.empty(group)));
     if (pattern.isEmpty() || request.epoch() < 0) {
       return Answer.ok(request);
     }
@@ -125,7 +128,10 @@ public final class GroupMembership {
         topic -> directory.permit().coversTopicIn(cluster.name(), topic, group);
     return patterns
         .matches(cluster, pattern)
-        .then(all -> Answer.ok(request.with(new Matches(pattern, all.stream().filter(isAllowed).toList()))));
+        .then(
+            all ->
+                Answer.ok(
+                    request.with(new Matches(pattern, all.stream().filter(isAllowed).toList()))));
   }
 
   /** Removes members from their group. */

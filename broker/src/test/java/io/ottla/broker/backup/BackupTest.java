@@ -14,9 +14,12 @@ import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.backup.BackupScene.At;
 import io.ottla.broker.host.Cluster;
+import io.ottla.broker.membership.GroupOffsets;
 import io.ottla.broker.produce.ProduceRequest;
 import io.ottla.broker.produce.ProducerSequence;
 import io.ottla.broker.store.DataCommand;
+import io.ottla.groups.classic.ClassicRequest.Caller;
+import io.ottla.groups.classic.ClassicRequest.NamedPartition;
 import io.ottla.metadata.CleanupPolicy;
 import io.ottla.metadata.Topic;
 import java.io.ByteArrayInputStream;
@@ -157,6 +160,10 @@ class BackupTest {
       trim(scene, "t", 7);
       trim(scene, "empty", 20);
       scene.commit("c1", "g", "t", 0, 20);
+      var earliest = new GroupOffsets.Commit(new NamedPartition("empty", 0), -2, -1, "");
+      var nobody = new Caller("", Optional.empty());
+      var negative = new GroupOffsets.CommitRequest("g", nobody, -1, List.of(earliest));
+      value(scene.use.groupOffsets().commit(scene.cluster("c1"), negative));
       byte[] backup = scene.backup("c1");
 
       value(scene.restore(backup, "c2"));
@@ -166,6 +173,7 @@ class BackupTest {
       assertThat(scene.range("c2", "empty", 0)).isEqualTo(scene.range("c1", "empty", 0));
       assertThat(scene.read("c2", "t")).isEqualTo(scene.read("c1", "t"));
       assertThat(scene.committed("c2", "g", "t", 0)).hasValue(20);
+      assertThat(value(scene.use.groupOffsets().fetch(scene.cluster("c2"), "g"))).hasSize(1);
       assertThat(scene.publish("c2", "t", "k", "next")).isEqualTo(new At(0, 20));
       assertThat(scene.publish("c2", "empty", "k", "next")).isEqualTo(new At(0, 20));
       Topic restored = scene.cluster("c2").view().topic("t").orElseThrow();
@@ -177,6 +185,30 @@ class BackupTest {
       scene.deployment.awaitReady();
       assertThat(scene.read("c2", "t")).hasSize(14);
       assertThat(scene.committed("c2", "g", "t", 0)).hasValue(20);
+    }
+  }
+
+  /** A consumer publishes its output, and only then commits its input. */
+  @Test
+  void aBackupHasNoCommitThatIsNewerThanItsEvents() throws Exception {
+    try (var scene = new BackupScene(data)) {
+      scene.deployment.createCluster("c1", 1);
+      scene.createTopic("c1", "orders", 1, CleanupPolicy.DELETE);
+      scene.createTopic("c1", "bills", 1, CleanupPolicy.DELETE);
+      scene.publish("c1", "orders", "k", "order");
+      scene.commit("c1", "billing", "orders", 0, 0);
+      Runnable bill =
+          () -> {
+            scene.publish("c1", "bills", "k", "bill");
+            scene.commit("c1", "billing", "orders", 0, 1);
+          };
+
+      ByteArrayOutputStream backup = new ByteArrayOutputStream();
+      scene.backupTo(new HookedOutput(backup, 1, bill), "c1");
+      value(scene.restore(backup.toByteArray(), "c2"));
+
+      assertThat(scene.read("c2", "bills")).isEmpty();
+      assertThat(scene.committed("c2", "billing", "orders", 0)).hasValue(0);
     }
   }
 
@@ -214,7 +246,7 @@ class BackupTest {
       assertThat(scene.read("c1", "t")).hasSize(2);
       assertThat(scene.read("c1", "t2")).containsOnly(Map.entry(new At(0, 0), "k=v"));
       assertThat(scene.committed("c1", "g", "t", 0)).hasValue(1);
-      assertThat(scene.committed("c1", "g", "t2", 0)).hasValue(1);
+      assertThat(scene.committed("c1", "g", "t2", 0)).isEmpty();
     }
   }
 

@@ -51,6 +51,12 @@ public final class RestoreCommand extends AdminCommand {
       description = "Another name for the topic, if only one is restored.")
   private @Nullable String as;
 
+  @Option(
+      names = "--commits",
+      negatable = true,
+      description = "Restore the committed offsets of groups. Default: yes, but not with --as.")
+  private @Nullable Boolean commits;
+
   /** A command that reads from and writes to that console. */
   public RestoreCommand(Console console) {
     super(console);
@@ -63,7 +69,11 @@ public final class RestoreCommand extends AdminCommand {
       if (!file.equals("-")) {
         refuseExisting(admin);
       }
-      restored = admin.restore(BackupVerify.open(console(), file), cluster, topics, as);
+      InputStream backup = BackupVerify.open(console(), file);
+      restored =
+          commits == null
+              ? admin.restore(backup, cluster, topics, as)
+              : admin.restore(backup, cluster, topics, as, commits);
     } catch (IOException e) {
       throw CommandFailure.failed(file + " cannot be read: " + e.getMessage());
     }

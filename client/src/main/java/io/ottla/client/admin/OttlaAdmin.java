@@ -354,7 +354,8 @@ public final class OttlaAdmin implements AutoCloseable {
   }
 
   /**
-   * Restores topics from a backup. Waits until the topics are there, however long it takes.
+   * Restores topics from a backup. Waits until the topics are there, however long it takes. The
+   * commits of consumer groups are restored, too, unless the topic gets a new name.
    *
    * @param backup the backup, which is read and closed
    * @param cluster the cluster that gets the topics; null for the one in the backup. It is created
@@ -365,11 +366,31 @@ public final class OttlaAdmin implements AutoCloseable {
    */
   public RestoredBackup restore(
       InputStream backup, @Nullable String cluster, List<String> topics, @Nullable String as) {
+    return restore(backup, cluster, topics, as, as == null);
+  }
+
+  /**
+   * Restores topics from a backup, with or without the commits of consumer groups.
+   *
+   * @param backup the backup, which is read and closed
+   * @param cluster the cluster that gets the topics; null for the one in the backup
+   * @param topics the topics to restore; empty for all
+   * @param as a new name for the topic, if only one is restored; null to keep the name
+   * @param commits whether the groups get their commits in the restored topics
+   * @return the restored topics
+   */
+  public RestoredBackup restore(
+      InputStream backup,
+      @Nullable String cluster,
+      List<String> topics,
+      @Nullable String as,
+      boolean commits) {
     Request request =
         Request.post("restore")
             .query("cluster", cluster)
             .query("topics", joined(topics))
             .query("as", as)
+            .query("commits", commits)
             .header("Content-Type", "application/x-tar");
     return RestoredBackup.of(Fields.of(transport.upload(request, backup).orThrow()));
   }

@@ -6,7 +6,8 @@ import java.util.Map;
  * A group's commit in one partition. Immutable.
  *
  * @param topic the topic's name
- * @param offset the next offset to read. A negative one has a meaning only for the client of Kafka's that has committed it
+ * @param offset the next offset to read. A negative one has a meaning only for the client of
+ *     Kafka's that has committed it
  * @param leaderEpoch the leader epoch of the last record read, -1 if not known
  * @param metadata the caller's own text; empty if there is none
  * @param committedAtMs milliseconds since the epoch

@@ -24,7 +24,8 @@ import java.util.concurrent.TimeoutException;
 
 /** {@code POST /restore}: restores topics from the backup in the body, while it arrives. */
 public final class PostRestore implements ArrivingHandler {
-  private static final KnownFields KNOWN = KnownFields.of(Set.of("cluster", "topics", "as"));
+  private static final KnownFields KNOWN =
+      KnownFields.of(Set.of("cluster", "topics", "as", "commits"));
 
   /** The interval at which a restore checks whether its client is silent. */
   private static final long LOOK_MS = 500;
@@ -50,7 +51,11 @@ public final class PostRestore implements ArrivingHandler {
       throws InvalidJsonException, ProblemException, InterruptedException {
     Fields fields = request.queryFields(KNOWN);
     var wanted =
-        new RestoreBackup.Request(fields.text("cluster"), TopicNames.of(fields), fields.text("as"));
+        new RestoreBackup.Request(
+            fields.text("cluster"),
+            TopicNames.of(fields),
+            fields.text("as"),
+            fields.bool("commits"));
     CompletableFuture<Answer<Restored>> answer = new CompletableFuture<>();
     body.readBy(() -> run(wanted, body, answer));
     Restored restored = RequestHandler.valueOf(await(answer, body));

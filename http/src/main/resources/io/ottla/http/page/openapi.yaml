@@ -272,6 +272,10 @@ paths:
           in: query
           description: A new name for the topic, if only one is restored
           schema: {type: string}
+        - name: commits
+          in: query
+          description: Whether the committed offsets of consumer groups are restored; without it, they are unless `as` is given
+          schema: {type: boolean}
       requestBody:
         required: true
         description: A backup

@@ -46,7 +46,7 @@ class BackupsTest {
     assertThat(backup.headers().firstValue("Content-Type")).contains("application/x-tar");
     assertThat(backup.headers().firstValue("Content-Disposition").orElseThrow())
         .matches("attachment; filename=\"c1-\\d{8}T\\d{6}Z\\.tar\"");
-    JsonNode restored = restore("?topics=liked&as=again", backup.body()).ok(201);
+    JsonNode restored = restore("?topics=liked&as=again&commits=true", backup.body()).ok(201);
     assertThat(restored.propertyNames()).containsExactly("cluster", "topics", "groups", "left_out");
     assertThat(restored.toString())
         .isEqualTo("{\"cluster\":\"c1\",\"topics\":[\"again\"],\"groups\":1,\"left_out\":[]}");
@@ -61,6 +61,8 @@ class BackupsTest {
                   .replace("\"topic\":\"liked\"", "\"topic\":\"again\""));
     }
     assertThat(committed("again")).isEqualTo(committed("liked"));
+    assertThat(restore("?as=copy", backup.body()).ok(201).get("groups").asInt()).isZero();
+    assertThat(api.get("/group/g1").ok(200).toString()).doesNotContain("copy");
     restore("?topics=liked", backup.body()).problem(409, "topic_exists");
     restore("?topics=other", backup.body()).problem(404, "topic_not_found");
     restore("?cluster=c2", Arrays.copyOf(backup.body(), 3000)).problem(422, "damaged_backup");
