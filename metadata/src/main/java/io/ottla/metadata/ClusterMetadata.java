@@ -148,7 +148,7 @@ public final class ClusterMetadata implements ReplicatedState {
               ? new MetadataResult.TopicCreated(topic)
               : new MetadataResult.TopicExists(topic));
     }
-    List<Integer> groups = place(view, identity, command.partitions());
+    List<Integer> groups = place(view, identity, command.firstGroup(), 0, command.partitions());
     Topic topic = new Topic(command.id(), command.name(), groups, command.config(), nowMs);
     return new Step(
         view.with(topic).with(view.counters().placed(command.partitions())),
@@ -201,7 +201,8 @@ public final class ClusterMetadata implements ReplicatedState {
       return new Step(view, new MetadataResult.PartitionsShrink(topic.partitions()));
     }
     List<Integer> groups = new ArrayList<>(topic.groupOfPartition());
-    groups.addAll(place(view, identity, more));
+    groups.addAll(
+        place(view, identity, command.firstGroup(), topic.partitions(), command.partitions()));
     Topic altered =
         new Topic(topic.id(), topic.name(), groups, command.config(), topic.createdAtMs());
     return new Step(
@@ -252,14 +253,17 @@ public final class ClusterMetadata implements ReplicatedState {
         new MetadataResult.ProducerIdsAllocated(identity.idOf(given + 1)));
   }
 
-  /** Returns the data groups of the next partitions. The groups take turns, over all topics. */
-  private static List<Integer> place(ClusterView view, ClusterIdentity identity, int partitions) {
-    List<Integer> groups = new ArrayList<>(partitions);
-    long cursor = view.counters().partitionsPlaced();
-    for (int p = 0; p < partitions; p++) {
-      groups.add(1 + (int) ((cursor + p) % identity.dataGroups()));
-    }
-    return groups;
+  /**
+   * Returns the data groups of a topic's partitions {@code [from, to)}. Without a first group, the
+   * groups take turns over all topics.
+   */
+  private static List<Integer> place(
+      ClusterView view, ClusterIdentity identity, int firstGroup, int from, int to) {
+    int groups = identity.dataGroups();
+    return firstGroup == Topic.ANY_GROUP
+        ? Topic.groupsFrom(
+            1 + (int) (view.counters().partitionsPlaced() % groups), to - from, groups)
+        : Topic.groupsFrom(firstGroup, to, groups).subList(from, to);
   }
 
   @Override

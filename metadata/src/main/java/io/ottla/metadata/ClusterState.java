@@ -25,4 +25,5 @@ record ClusterState(
     List<Topic> topics,
     List<Consumer> consumers,
     List<Producer> producers,
-    @JacksonInject(value = MetadataCodec.NO_ELEMENTS, useInput = TRUE) List<Topic> restoring) {}
+    @JacksonInject(value = MetadataCodec.NO_ELEMENTS, useInput = TRUE) List<Topic> restoring,
+    @JacksonInject(value = MetadataCodec.NO_DELETIONS, useInput = TRUE) List<DeletedTopic> deletedTopics) {}

@@ -1,6 +1,8 @@
 package io.ottla.metadata;
 
 import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -19,7 +21,7 @@ public final class ClusterView {
           0,
           Optional.empty(),
           new Counters(0, 0, 0),
-          new Topics(TreePMap.empty(), TreePMap.empty(), TreePMap.empty()),
+          new Topics(TreePMap.empty(), TreePMap.empty(), TreePMap.empty(), TreePMap.empty()),
           TreePMap.empty(),
           TreePMap.empty());
 
@@ -68,13 +70,27 @@ public final class ClusterView {
   }
 
   private record Topics(
-      TreePMap<String, Topic> byName, TreePMap<UUID, Topic> byId, TreePMap<UUID, Topic> restoring) {
+      TreePMap<String, Topic> byName,
+      TreePMap<UUID, Topic> byId,
+      TreePMap<UUID, Topic> restoring,
+ TreePMap<String, DeletedTopic> deleted) {
     Topics with(Topic topic) {
-      return new Topics(byName.plus(topic.name(), topic), byId.plus(topic.id(), topic), restoring);
+      return new Topics(byName.plus(topic.name(), topic), byId.plus(topic.id(), topic), restoring, deleted);
     }
 
     Topics without(Topic topic) {
-      return new Topics(byName.minus(topic.name()), byId.minus(topic.id()), restoring);
+      return new Topics(byName.minus(topic.name()), byId.minus(topic.id()), restoring, deleted);
+    }
+
+    Topics with(DeletedTopic topic) {
+      TreePMap<String, DeletedTopic> more = deleted.plus(topic.name(), topic);
+      if (more.size() > DeletedTopic.MOST) {
+        more =
+            more.minus(
+                Collections.min(more.values(), Comparator.comparingLong(DeletedTopic::index))
+                    .name());
+      }
+      return new Topics(byName, byId, restoring, more);
     }
   }
 
@@ -101,6 +117,19 @@ public final class ClusterView {
   /** Returns the topic with this id, if there is one. */
   public Optional<Topic> topic(UUID id) {
     return Optional.ofNullable(topics.byId.get(id));
+  }
+
+  /**
+   * Returns the data group in which a topic of this name must have its partition 0, or {@link
+   * Topic#ANY_GROUP}. Each partition of a name stays in one group, also if the topic is created
+   * again. So its leader epoch, which is the group's term, only grows. Clients ignore a leader
+   * whose epoch is lower than one that they know.
+   */
+  public int firstGroupOf(String name) {
+    return topic(name)
+        .map(topic -> topic.groupOfPartition().getFirst())
+        .or(() -> Optional.ofNullable(topics.deleted.get(name)).map(DeletedTopic::firstGroup))
+        .orElse(Topic.ANY_GROUP);
   }
 
   /** All topics, including internal ones, ordered by name. */
@@ -178,13 +207,21 @@ public final class ClusterView {
   }
 
   ClusterView with(Topic topic) {
-    return new ClusterView(
-        appliedIndex, identity, counters, topics.with(topic), consumers, producers);
+    return with(topics.with(topic));
   }
 
   ClusterView without(Topic topic) {
-    return new ClusterView(
-        appliedIndex, identity, counters, topics.without(topic), consumers, producers);
+    var deleted =
+        new DeletedTopic(
+            topic.name(),
+            topic.groupOfPartition().getFirst(),
+            counters.producersRegistered,
+            appliedIndex);
+    return with(topics.without(topic).with(deleted));
+  }
+
+  private ClusterView with(Topics newTopics) {
+    return new ClusterView(appliedIndex, identity, counters, newTopics, consumers, producers);
   }
 
   ClusterView withRestoring(List<Topic> restoring) {
@@ -192,8 +229,7 @@ public final class ClusterView {
     for (Topic topic : restoring) {
       byId = byId.plus(topic.id(), topic);
     }
-    Topics next = new Topics(topics.byName, topics.byId, byId);
-    return new ClusterView(appliedIndex, identity, counters, next, consumers, producers);
+    return with(new Topics(topics.byName, topics.byId, byId, topics.deleted));
   }
 
   ClusterView with(Consumer consumer) {
@@ -237,7 +273,8 @@ public final class ClusterView {
         List.copyOf(topics()),
         List.copyOf(consumers()),
         List.copyOf(producers()),
-        List.copyOf(restoring()));
+        List.copyOf(restoring()),
+ List.copyOf(topics.deleted.values()));
   }
 
   static ClusterView of(ClusterState state) {
@@ -253,6 +290,9 @@ public final class ClusterView {
     view = state.identity().map(view::with).orElse(view);
     for (Topic topic : state.topics()) {
       view = view.with(topic);
+    }
+    for (DeletedTopic deleted : state.deletedTopics()) {
+      view = view.with(view.topics.with(deleted));
     }
     for (Consumer consumer : state.consumers()) {
       view = view.with(consumer);

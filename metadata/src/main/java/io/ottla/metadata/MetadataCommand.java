@@ -1,5 +1,8 @@
 package io.ottla.metadata;
 
+import static com.fasterxml.jackson.annotation.OptBoolean.TRUE;
+
+import com.fasterxml.jackson.annotation.JacksonInject;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.util.List;
@@ -50,10 +53,23 @@ public sealed interface MetadataCommand {
    *
    * @param id a fresh id, made by the caller; a command with the same id and name repeats the same
    *     creation
+   * @param firstGroup the data group of partition 0, which is {@link ClusterView#firstGroupOf} the
+   *     name
    */
-  record CreateTopic(UUID id, String name, int partitions, TopicConfig config)
+  record CreateTopic(
+      UUID id,
+      String name,
+      int partitions,
+      TopicConfig config,
+      @JacksonInject(value = MetadataCodec.NO_GROUP, useInput = TRUE) int firstGroup)
       implements MetadataCommand {
+    /** Creates the command for a name that is new. */
+    public CreateTopic(UUID id, String name, int partitions, TopicConfig config) {
+      this(id, name, partitions, config, Topic.ANY_GROUP);
+    }
+
     public CreateTopic {
+      Range.check("first group", firstGroup, Topic.ANY_GROUP, Short.MAX_VALUE);
       Objects.requireNonNull(id, "id");
       config.check();
       Range.check("partitions", partitions, 1, Topic.MAX_PARTITIONS);
@@ -67,9 +83,21 @@ public sealed interface MetadataCommand {
    * Gives a topic another configuration and perhaps more partitions.
    *
    * @param partitions the new number of partitions, at least the current number
+   * @param firstGroup the data group of partition 0, from which those of the new partitions follow
    */
-  record AlterTopic(UUID id, TopicConfig config, int partitions) implements MetadataCommand {
+  record AlterTopic(
+      UUID id,
+      TopicConfig config,
+      int partitions,
+      @JacksonInject(value = MetadataCodec.NO_GROUP, useInput = TRUE) int firstGroup)
+      implements MetadataCommand {
+    /** Creates a command that leaves the groups of new partitions to the cluster. */
+    public AlterTopic(UUID id, TopicConfig config, int partitions) {
+      this(id, config, partitions, Topic.ANY_GROUP);
+    }
+
     public AlterTopic {
+      Range.check("first group", firstGroup, Topic.ANY_GROUP, Short.MAX_VALUE);
       Objects.requireNonNull(id, "id");
       config.check();
       Range.check("partitions", partitions, 1, Topic.MAX_PARTITIONS);

@@ -3,6 +3,7 @@ package io.ottla.metadata;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.stream.IntStream;
 
 /**
  * One topic. Immutable.
@@ -15,6 +16,9 @@ public record Topic(
   /** The most partitions a topic may have. */
   public static final int MAX_PARTITIONS = 1000;
 
+  /** Stands for a data group where the cluster is to choose one. */
+  public static final int ANY_GROUP = 0;
+
   public Topic {
     Objects.requireNonNull(id, "id");
     config.check();
@@ -23,6 +27,15 @@ public record Topic(
     if (!Names.isTopicName(name)) {
       throw new IllegalArgumentException("not a topic name: " + name);
     }
+  }
+
+  /**
+   * Returns the data groups of a topic's partitions. The groups take turns, from the first one on.
+   */
+  public static List<Integer> groupsFrom(int firstGroup, int partitions, int dataGroups) {
+    return IntStream.range(0, partitions)
+        .mapToObj(p -> 1 + (firstGroup - 1 + p) % dataGroups)
+        .toList();
   }
 
   /** Returns the number of partitions. */

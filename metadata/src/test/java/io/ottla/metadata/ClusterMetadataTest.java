@@ -126,6 +126,21 @@ class ClusterMetadataTest {
   }
 
   @Test
+  void theNewestDeletedNamesKeepTheirFirstGroupsThroughACheckpoint() throws IOException {
+    initialize(0, 3);
+    for (int i = DeletedTopic.MOST; i >= 0; i--) {
+      apply(new MetadataCommand.CreateTopic(id("t" + i), "t" + i, 1, CONFIG, 2));
+      apply(new MetadataCommand.DeleteTopic(id("t" + i)));
+    }
+
+    metadata.restore(Optional.of(metadata.capture().state()));
+
+    assertThat(metadata.view().firstGroupOf("t0")).isEqualTo(2);
+    assertThat(metadata.view().firstGroupOf("t" + (DeletedTopic.MOST - 1))).isEqualTo(2);
+    assertThat(metadata.view().firstGroupOf("t" + DeletedTopic.MOST)).isEqualTo(Topic.ANY_GROUP);
+  }
+
+  @Test
   void theSameCreationTwiceIsOne() throws IOException {
     initialize(0, 3);
     Topic first = created(create("a", 2));

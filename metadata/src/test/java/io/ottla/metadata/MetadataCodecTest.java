@@ -27,8 +27,8 @@ class MetadataCodecTest {
   static List<MetadataCommand> commands() {
     return List.of(
         new MetadataCommand.InitializeCluster(Fixtures.identity(7, 3)),
-        new MetadataCommand.CreateTopic(ID, "liked", 3, CONFIG),
-        new MetadataCommand.AlterTopic(ID, CONFIG, 4),
+        new MetadataCommand.CreateTopic(ID, "liked", 3, CONFIG, 2),
+        new MetadataCommand.AlterTopic(ID, CONFIG, 4, 2),
         new MetadataCommand.DeleteTopic(ID),
         new MetadataCommand.RegisterConsumer(Optional.empty()),
         new MetadataCommand.RegisterConsumer(Optional.of("g1 \"ü\" \uD83D\uDE00")),
@@ -105,12 +105,12 @@ class MetadataCodecTest {
             """
             {"kind":"create_topic","id":"00000000-0000-0001-0000-000000000002","name":"liked","partitions":3,\
             "config":{"retention_hours":0.25,"retention_bytes":1048576,"segment_bytes":4096,\
-            "compression":"zstd","cleanup_policy":"compact","max_record_bytes":1000}}\
+            "compression":"zstd","cleanup_policy":"compact","max_record_bytes":1000},"first_group":2}\
             """,
             """
             {"kind":"alter_topic","id":"00000000-0000-0001-0000-000000000002",\
             "config":{"retention_hours":0.25,"retention_bytes":1048576,"segment_bytes":4096,\
-            "compression":"zstd","cleanup_policy":"compact","max_record_bytes":1000},"partitions":4}\
+            "compression":"zstd","cleanup_policy":"compact","max_record_bytes":1000},"partitions":4,"first_group":2}\
             """,
             "{\"kind\":\"delete_topic\",\"id\":\"00000000-0000-0001-0000-000000000002\"}",
             "{\"kind\":\"register_consumer\",\"group\":null}",
@@ -128,6 +128,26 @@ class MetadataCodecTest {
             "{\"kind\":\"begin_restore\",\"topics\":[]}",
             "{\"kind\":\"finish_restore\",\"topic_ids\":[\"00000000-0000-0001-0000-000000000002\"]}",
             "{\"kind\":\"abandon_restore\",\"topic_id\":\"00000000-0000-0001-0000-000000000002\"}");
+  }
+
+  /** An entry that is applied again must put its partitions where they are. */
+  @Test
+  void entriesAndCheckpointsWithoutLaterFieldsMeanWhatTheyMeant() throws IOException {
+    for (MetadataCommand command :
+        List.of(
+            new MetadataCommand.CreateTopic(ID, "liked", 3, CONFIG),
+            new MetadataCommand.AlterTopic(ID, CONFIG, 4))) {
+      String older = json(command).replace(",\"first_group\":0", "");
+      assertThat(older).doesNotContain("first_group");
+      assertThat(MetadataCodec.decodeCommand(bytes(1, older))).isEqualTo(command);
+    }
+    String state =
+        """
+        {"applied_index":0,"identity":null,"consumers_registered":0,"producers_registered":0,"partitions_placed":0,\
+        "topics":[],"consumers":[],"producers":[]}\
+        """;
+    assertThat(MetadataCodec.decodeState(bytes(1, state).array()))
+        .isEqualTo(ClusterView.empty().toState());
   }
 
   /** The texts of settings are on disk, whatever their constants are called. */

@@ -159,7 +159,11 @@ public final class AlterTopic {
     long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
     return cluster
         .submit(
-            new MetadataCommand.AlterTopic(topic.id(), change.config(), change.partitions()),
+            new MetadataCommand.AlterTopic(
+                topic.id(),
+                change.config(),
+                change.partitions(),
+                topic.groupOfPartition().getFirst()),
             TIMEOUT)
         .then(
             result ->

@@ -119,7 +119,11 @@ public final class CreateTopic {
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
     var command =
         new MetadataCommand.CreateTopic(
-            UUID.randomUUID(), plan.name(), plan.partitions(), plan.config());
+            UUID.randomUUID(),
+            plan.name(),
+            plan.partitions(),
+            plan.config(),
+            cluster.view().firstGroupOf(plan.name()));
     Answer<TopicDescription> answer = submit(cluster, command, deadlineNanos);
     if (answer instanceof Answer.Refused<?>(Refusal refusal) && refusal.code().retriable()) {
       unanswered.add(command);

@@ -121,10 +121,10 @@ record RestorePlan(List<Optional<Topic>> topics) {
           "topic %s in the backup has impossible settings".formatted(from.name()),
           "topics");
     }
-    List<Integer> groups = new ArrayList<>();
-    for (int partition = 0; partition < from.partitions().size(); partition++) {
-      groups.add(1 + (int) ((placedBefore + partition) % cluster.dataGroups().size()));
-    }
+    int dataGroups = cluster.dataGroups().size();
+    int known = cluster.view().firstGroupOf(name);
+    int firstGroup = known == Topic.ANY_GROUP ? 1 + (int) (placedBefore % dataGroups) : known;
+    List<Integer> groups = Topic.groupsFrom(firstGroup, from.partitions().size(), dataGroups);
     return new Topic(UUID.randomUUID(), name, groups, config, cluster.clock().millis());
   }
 

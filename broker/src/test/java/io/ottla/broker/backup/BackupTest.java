@@ -221,6 +221,24 @@ class BackupTest {
         .submitAndAwait(List.of(new DataCommand.TrimFront(topic.id(), 0, offset)));
   }
 
+  /** Leader epochs are terms of data groups, and must not go back for a name. */
+  @Test
+  void aDeletedTopicComesBackInItsDataGroups() throws Exception {
+    try (var scene = new BackupScene(data)) {
+      scene.deployment.createCluster("c1", 2);
+      scene.createTopic("c1", "t", 1, CleanupPolicy.DELETE);
+      scene.createTopic("c1", "other", 1, CleanupPolicy.DELETE);
+      Topic before = scene.cluster("c1").view().topic("t").orElseThrow();
+      byte[] backup = scene.backup("c1", "t");
+      value(scene.use.deleteTopic().delete(Optional.empty(), "t"));
+
+      value(scene.restore(backup, "c1"));
+
+      Topic restored = scene.cluster("c1").view().topic("t").orElseThrow();
+      assertThat(restored.groupOfPartition()).isEqualTo(before.groupOfPartition());
+    }
+  }
+
   @Test
   void nothingThatExistsIsChanged() throws Exception {
     try (var scene = new BackupScene(data)) {

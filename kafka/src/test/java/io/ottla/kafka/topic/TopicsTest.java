@@ -208,6 +208,31 @@ class TopicsTest {
     }
   }
 
+  /**
+   * Clients ignore a leader whose epoch is lower than the one that they know of the name. The epoch
+   * is the term of the partition's data group, and only the terms of one group are in order.
+   */
+  @Test
+  void aTopicThatIsCreatedAgainHasItsPartitionsInTheSameDataGroups() {
+    create(7, topic("again", 10, 1));
+    List<Integer> before = cluster.topic("again").orElseThrow().groupOfPartition();
+    delete("again");
+
+    create(7, topic("again", 3, 1));
+    create(7, topic("between", 1, 1));
+    var more = new CreatePartitionsRequestData().setTimeoutMs(TIMEOUT_MS);
+    more.topics().add(new CreatePartitionsTopic().setName("again").setCount(10));
+    cluster.ask(3, more, CreatePartitionsResponseData.class);
+
+    assertThat(cluster.topic("again").orElseThrow().groupOfPartition()).isEqualTo(before);
+  }
+
+  private static DeleteTopicsResponseData delete(String... names) {
+    var request =
+        new DeleteTopicsRequestData().setTimeoutMs(TIMEOUT_MS).setTopicNames(List.of(names));
+    return cluster.ask(5, request, DeleteTopicsResponseData.class);
+  }
+
   @Test
   void topicsAreDeletedByTheirIds() {
     Uuid id = create(7, topic("by-id", 1, 1)).topics().find("by-id").topicId();
