@@ -132,6 +132,15 @@ public final class ClusterView {
         .orElse(Topic.ANY_GROUP);
   }
 
+  /**
+   * Returns whether a producer's id is old enough to have written to a deleted topic of this name.
+   */
+  public boolean mayKnowDeletedTopic(long producerId, String name) {
+    DeletedTopic deleted = topics.deleted.get(name);
+    return deleted != null
+        && producerId <= identity.orElseThrow().idOf(deleted.producersRegistered());
+  }
+
   /** All topics, including internal ones, ordered by name. */
   public Collection<Topic> topics() {
     return topics.byName.values();

@@ -11,6 +11,7 @@ import io.ottla.broker.append.AppendOutcome.Reason;
 import io.ottla.broker.append.PendingAppend;
 import io.ottla.broker.append.Share;
 import io.ottla.broker.append.Share.Condition;
+import io.ottla.broker.sequence.BatchSequence;
 import io.ottla.broker.sequence.Claim;
 import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.serve.ServingCluster;
@@ -40,6 +41,7 @@ import org.jspecify.annotations.Nullable;
 public final class AppendBatches {
   private static final Condition NO_CONDITION = new Condition.None();
   private static final Condition AS_ITS_HEADER_SAYS = new Condition.Claimed(new Claim.OfBatch());
+  private static final Condition AS_THE_OLDEST = new Condition.Claimed(new Claim.OfBatch(true));
 
   private final TopicDirectory directory;
   private final ProduceCounts counts;
@@ -60,8 +62,37 @@ public final class AppendBatches {
    * @param bytes the batch, of which {@link #check} said that it is sound; nobody changes it any
    *     more
    * @param sound what the check said
+   * @param isOldest see {@link Claim.OfBatch}
    */
-  public record Batch(Topic topic, int partition, ByteBuffer bytes, BatchVerdict.Sound sound) {}
+  public record Batch(
+      Topic topic, int partition, ByteBuffer bytes, BatchVerdict.Sound sound, boolean isOldest) {
+    /** Creates a batch of which nobody knows whether its producer waits for an earlier one. */
+    public Batch(Topic topic, int partition, ByteBuffer bytes, BatchVerdict.Sound sound) {
+      this(topic, partition, bytes, sound, false);
+    }
+
+    /** Returns this batch as the oldest one that its producer waits for. */
+    public Batch asOldest() {
+      return new Batch(topic, partition, bytes, sound, true);
+    }
+  }
+
+  /**
+   * Returns the sequence of a batch if it may go on from a deleted topic of the same name. Its
+   * producer is then older than the deletion, and unknown to the partition.
+   */
+  public Optional<BatchSequence> sequenceFromDeletedTopic(ServingCluster cluster, Batch batch) {
+    RecordBatch header = headerOf(batch);
+    long producerId = header.producerId();
+    boolean mayGoOn =
+        BatchSequence.isIn(header)
+            && cluster.view().mayKnowDeletedTopic(producerId, batch.topic().name())
+            && groupOf(cluster, batch)
+                .ledHere()
+                .filter(led -> led.knowsKafka(batch.topic().id(), batch.partition(), producerId))
+                .isEmpty();
+    return mayGoOn ? Optional.of(BatchSequence.of(header)) : Optional.empty();
+  }
 
   /** Returns a topic that the caller may write to, or the reason why there is none. */
   public Answer<Topic> topic(ServingCluster cluster, String name) {
@@ -124,7 +155,7 @@ public final class AppendBatches {
     Map<Accumulator, List<PendingAppend>> byGroup = new LinkedHashMap<>();
     for (Batch batch : batches) {
       Accumulator accumulator = groupOf(cluster, batch).accumulator();
-      long producerId = producerOf(batch);
+      long producerId = headerOf(batch).producerId();
       NotAppended refused = refusal(groupOf(cluster, batch), batch, producerId);
       PendingAppend pending = accumulator.prepare(share(batch, producerId >= 0, deadlineNanos));
       if (refused == null && !pending.isSettled()) {
@@ -147,13 +178,13 @@ public final class AppendBatches {
         batch.topic().id(),
         batch.partition(),
         new Share.Finished(batch.bytes()),
-        hasClaim ? AS_ITS_HEADER_SAYS : NO_CONDITION,
+        batch.isOldest() ? AS_THE_OLDEST : hasClaim ? AS_ITS_HEADER_SAYS : NO_CONDITION,
         deadlineNanos);
   }
 
-  private static long producerOf(Batch batch) {
+  private static RecordBatch headerOf(Batch batch) {
     try {
-      return RecordBatch.wrap(batch.bytes()).producerId();
+      return RecordBatch.wrap(batch.bytes());
     } catch (CorruptBatchException e) {
       throw new IllegalStateException("a batch was not checked", e);
     }

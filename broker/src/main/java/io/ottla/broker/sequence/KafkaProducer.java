@@ -24,6 +24,10 @@ import java.io.IOException;
  * batch of a connection is on its way before the first is answered. If the first one is refused,
  * the next one would be taken as the beginning.
  *
+ * <p>There is one exception: a producer that goes on from a deleted topic begins with its oldest
+ * batch ({@link Claim.OfBatch}). All of the above then holds from that batch on, and nothing in
+ * front of it is called appended.
+ *
  * <h2>What is remembered</h2>
  *
  * The last {@link #BATCHES} batches with their offsets. A client has at most so many under way, so
@@ -51,10 +55,14 @@ final class KafkaProducer {
   private final short epoch;
   private final long lastUsedMs;
 
+  /** Whether the partition has the epoch from sequence 0 on. */
+  private final boolean isFromZero;
+
   /** The batches, the oldest first; at least one. Nobody changes the array. */
   private final long[] batches;
 
-  private KafkaProducer(short epoch, long lastUsedMs, long[] batches) {
+  private KafkaProducer(short epoch, boolean isFromZero, long lastUsedMs, long[] batches) {
+    this.isFromZero = isFromZero;
     this.epoch = epoch;
     this.lastUsedMs = lastUsedMs;
     this.batches = batches;
@@ -71,8 +79,8 @@ final class KafkaProducer {
    * @param nowMs the time of the batch's entry
    */
   static KafkaProducer begin(BatchSequence batch, long baseOffset, long nowMs) {
-    require(judgeFirst(batch) instanceof Next, batch);
-    return new KafkaProducer(batch.epoch(), nowMs, new long[] {packed(batch), baseOffset});
+    return new KafkaProducer(
+        batch.epoch(), batch.first() == 0, nowMs, new long[] {packed(batch), baseOffset});
   }
 
   /** Returns what is to be done with a batch of this producer. */
@@ -92,7 +100,8 @@ final class KafkaProducer {
     // an old one or one that is still to come. A retry that is older than the remembered batches
     // does not exist then, and to call a record appended that is not would lose it.
     boolean isBehind =
-        batch.first() <= batch.last()
+        isFromZero
+            && batch.first() <= batch.last()
             && batch.last() <= lastSequence()
             && lastSequence() - batch.first() < HALF;
     return isBehind ? new AppendedBefore() : new Gap();
@@ -112,7 +121,7 @@ final class KafkaProducer {
     System.arraycopy(batches, batches.length - kept, more, 0, kept);
     more[kept] = packed(batch);
     more[kept + 1] = baseOffset;
-    return new KafkaProducer(epoch, Math.max(lastUsedMs, nowMs), more);
+    return new KafkaProducer(epoch, isFromZero, Math.max(lastUsedMs, nowMs), more);
   }
 
   private static void require(boolean isNext, BatchSequence batch) {
@@ -146,11 +155,13 @@ final class KafkaProducer {
    * <pre>{@code
    * short epoch | long lastUsedMs | byte count | count × (int first | int last | long baseOffset)
    * }</pre>
+   *
+   * The count is negative if the partition does not have the epoch from sequence 0 on.
    */
   void writeTo(DataOutputStream out) throws IOException {
     out.writeShort(epoch);
     out.writeLong(lastUsedMs);
-    out.writeByte(batches.length / LONGS);
+    out.writeByte((isFromZero ? 1 : -1) * batches.length / LONGS);
     for (long number : batches) {
       out.writeLong(number);
     }
@@ -160,7 +171,8 @@ final class KafkaProducer {
   static KafkaProducer readFrom(long producerId, DataInputStream in) throws IOException {
     short epoch = in.readShort();
     long lastUsedMs = in.readLong();
-    int count = in.readByte();
+    int signedCount = in.readByte();
+    int count = Math.abs(signedCount);
     if (producerId < 0 || epoch < 0 || count < 1 || count > BATCHES) {
       throw new CorruptEntryException(
           "producer makes no sense: id=%d epoch=%d batches=%d".formatted(producerId, epoch, count));
@@ -178,6 +190,6 @@ final class KafkaProducer {
         throw new CorruptEntryException("batches of producer %d have gaps".formatted(producerId));
       }
     }
-    return new KafkaProducer(epoch, lastUsedMs, batches);
+    return new KafkaProducer(epoch, signedCount > 0, lastUsedMs, batches);
   }
 }

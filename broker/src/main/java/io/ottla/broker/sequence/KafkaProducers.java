@@ -66,17 +66,19 @@ public final class KafkaProducers {
   /**
    * Returns what is to be done with a batch.
    *
+   * @param isOldest see {@link Claim.OfBatch}
    * @param forgotten the producers that the group's partitions have forgotten
    */
-  public SequenceVerdict judge(BatchSequence batch, ExpiredProducers forgotten) {
+  public SequenceVerdict judge(BatchSequence batch, boolean isOldest, ExpiredProducers forgotten) {
     KafkaProducer producer = producers.get(batch.producerId());
     if (producer != null) {
       return producer.judge(batch);
     }
     SequenceVerdict verdict = KafkaProducer.judgeFirst(batch);
-    return verdict instanceof SequenceVerdict.Gap && forgotten.contains(batch.producerId())
-        ? new SequenceVerdict.Forgotten()
-        : verdict;
+    if (verdict instanceof SequenceVerdict.Gap && forgotten.contains(batch.producerId())) {
+      return new SequenceVerdict.Forgotten(); // the partition may have this batch
+    }
+    return isOldest ? new SequenceVerdict.Next() : verdict;
   }
 
   /**

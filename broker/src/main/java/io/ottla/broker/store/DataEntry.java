@@ -42,6 +42,7 @@ import java.util.UUID;
  *                       byte claim = 2 | long producerId | short epoch | byte 0 | long sequence
  *                                      | mark before | mark after | long timestampMs | batch
  *                       byte claim = 3 | batch, whose header makes the claim
+ *                       byte claim = 4 | batch, likewise; the oldest one of its producer
  *           2 create    config | topic name, UTF-8
  *           3 alter     config
  *           4 drop      –
@@ -71,6 +72,7 @@ public final class DataEntry {
   private static final byte NO_CLAIM = 0;
   private static final byte CLAIM = 2;
   private static final byte CLAIM_OF_BATCH = 3;
+  private static final byte CLAIM_OF_OLDEST_BATCH = 4;
 
   /** A byte of each claim, which once was to tell kinds of producers apart. */
   private static final byte ONLY_KIND = 0;
@@ -208,7 +210,8 @@ public final class DataEntry {
       return;
     }
     switch (claim.get()) {
-      case Claim.OfBatch() -> out.put(CLAIM_OF_BATCH);
+      case Claim.OfBatch(boolean isOldest) ->
+          out.put(isOldest ? CLAIM_OF_OLDEST_BATCH : CLAIM_OF_BATCH);
       case ProducerClaim given -> writeClaim(given, out.put(CLAIM));
     }
   }
@@ -345,6 +348,7 @@ public final class DataEntry {
     return switch (claim) {
       case NO_CLAIM -> Optional.empty();
       case CLAIM_OF_BATCH -> Optional.of(new Claim.OfBatch());
+      case CLAIM_OF_OLDEST_BATCH -> Optional.of(new Claim.OfBatch(true));
       case CLAIM -> {
         ProducerKey producer = new ProducerKey(in.getLong(), in.getShort());
         if (in.get() != ONLY_KIND) {

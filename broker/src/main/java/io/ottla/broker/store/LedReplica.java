@@ -41,6 +41,9 @@ public interface LedReplica {
    */
   boolean hasRoomForKafka(UUID topicId, int partition, long producerId);
 
+  /** Returns whether the partition remembers batches of a Kafka producer. */
+  boolean knowsKafka(UUID topicId, int partition, long producerId);
+
   /** Returns whether any partition would forget something now by this command. */
   boolean wouldForget(ShortenProducers shorten);
 

@@ -182,6 +182,12 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
   }
 
   @Override
+  public boolean knowsKafka(UUID topicId, int partition, long producerId) {
+    PartitionReplica replica = find(topicId, partition);
+    return replica != null && replica.kafkaProducers().knows(producerId);
+  }
+
+  @Override
   public boolean wouldForget(ForgetKafkaProducers forget) {
     return producers.wouldForget(forget);
   }

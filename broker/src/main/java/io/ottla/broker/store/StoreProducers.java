@@ -58,15 +58,16 @@ final class StoreProducers {
           forgotten.http().contains(ofRequest.producer().producerId())
               ? new DataResult.ProducerExpired()
               : replica.producers().refusal(ofRequest, nowMs);
-      case Claim.OfBatch() ->
+      case Claim.OfBatch(boolean isOldest) ->
           BatchSequence.isIn(batch)
-              ? refusal(replica, BatchSequence.of(batch))
+              ? refusal(replica, BatchSequence.of(batch), isOldest)
               : new DataResult.InvalidBatch();
     };
   }
 
-  private @Nullable DataResult refusal(PartitionReplica replica, BatchSequence sequence) {
-    return switch (replica.kafkaProducers().judge(sequence, forgotten.kafka())) {
+  private @Nullable DataResult refusal(
+      PartitionReplica replica, BatchSequence sequence, boolean isOldest) {
+    return switch (replica.kafkaProducers().judge(sequence, isOldest, forgotten.kafka())) {
       case SequenceVerdict.Next() -> null;
       case SequenceVerdict.Repeated(long baseOffset) -> new DataResult.Repeated(baseOffset);
       case SequenceVerdict.AppendedBefore() -> new DataResult.AppendedBefore();
@@ -87,7 +88,7 @@ final class StoreProducers {
       case null -> {}
       case ProducerClaim ofRequest ->
           replica.producers().appended(ofRequest, baseOffset, batch.recordCount(), nowMs);
-      case Claim.OfBatch() ->
+      case Claim.OfBatch _ ->
           replica.kafkaProducers().appended(BatchSequence.of(batch), baseOffset, nowMs);
     }
   }

@@ -105,6 +105,23 @@ class KafkaProducersTest {
   }
 
   @Test
+  void theOldestBatchOfAStrangerBeginsAnywhereAndNothingBeforeItIsCalledAppended()
+      throws IOException {
+    assertThat(producers.judge(batch(0, 10, 5), true, forgotten.kafka())).isEqualTo(new Next());
+    producers.appended(batch(0, 10, 5), offset++, 0);
+    append(0, 15, 1);
+    restart("after a beginning in the middle");
+
+    assertThat(judge(0, 10, 5)).isEqualTo(new Repeated(0));
+    assertThat(judge(0, 5, 5)).isEqualTo(new Gap());
+    assertThat(producers.judge(batch(0, 17, 1), true, forgotten.kafka())).isEqualTo(new Gap());
+    assertThat(producers.judge(batch(1, 16, 1), true, forgotten.kafka())).isEqualTo(new Gap());
+    forgotten.addKafka(producers.forgetIdle(Long.MAX_VALUE));
+    assertThat(producers.judge(batch(0, 15, 1), true, forgotten.kafka()))
+        .isEqualTo(new Forgotten());
+  }
+
+  @Test
   void forgottenIdsTakeLimitedMemory() throws IOException {
     for (long id = 0; id < 30_000; id += 3) {
       forgotten.addKafka(List.of(id));
@@ -215,7 +232,7 @@ class KafkaProducersTest {
         continue;
       }
       BatchSequence batch = batch(id, asked, (int) (from & MAX), count);
-      SequenceVerdict verdict = producers.judge(batch, forgotten.kafka());
+      SequenceVerdict verdict = producers.judge(batch, false, forgotten.kafka());
       int at = step;
       truth.check(
           verdict,
@@ -259,7 +276,7 @@ class KafkaProducersTest {
   }
 
   private SequenceVerdict judge(int epoch, int first, int count) {
-    return producers.judge(batch(epoch, first, count), forgotten.kafka());
+    return producers.judge(batch(epoch, first, count), false, forgotten.kafka());
   }
 
   private void append(int epoch, int first, int count) {

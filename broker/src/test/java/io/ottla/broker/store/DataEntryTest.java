@@ -228,7 +228,7 @@ class DataEntryTest {
   private Optional<Claim> randomClaim() {
     return switch (random.nextInt(3)) {
       case 0 -> Optional.empty();
-      case 1 -> Optional.of(new Claim.OfBatch());
+      case 1 -> Optional.of(new Claim.OfBatch(random.nextBoolean()));
       default ->
           Optional.of(
               new ProducerClaim(

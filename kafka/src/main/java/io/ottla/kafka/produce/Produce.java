@@ -2,11 +2,15 @@ package io.ottla.kafka.produce;
 
 import io.ottla.broker.produce.AppendBatches.Batch;
 import io.ottla.broker.produce.PendingBatches;
+import io.ottla.broker.sequence.BatchSequence;
 import io.ottla.kafka.request.Call;
+import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.Handler;
+import io.ottla.kafka.request.OldestBatches;
 import io.ottla.kafka.request.Reply;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
@@ -52,12 +56,13 @@ final class Produce implements Handler<ProduceRequestData> {
       answer.beginTopic(topic);
       check.beginTopic(topic);
       for (PartitionProduceData partition : topic.partitionData()) {
+        var asked = new OldestBatches.Asked(topic.name(), topic.topicId(), partition.index());
         switch (refusal == null ? check.check(partition) : refused(refusal)) {
-          case Checked.Sound(Batch batch) -> {
-            batches.add(batch);
-            answer.await(partition.index());
+          case Checked.Sound(Batch batch) -> batches.add(expect(call, asked, batch, answer));
+          case Checked.Refused refused -> {
+            call.client().batches().forget(asked);
+            answer.refuse(partition.index(), refused);
           }
-          case Checked.Refused refused -> answer.refuse(partition.index(), refused);
         }
       }
     }
@@ -71,6 +76,26 @@ final class Produce implements Handler<ProduceRequestData> {
           answer.complete(batches, pending.await());
           return request.acks() == 0 ? answer.toNobody() : new Reply.Ready(answer.body());
         });
+  }
+
+  /**
+   * Adds a sound batch to the answer, and returns it as it is to be queued. A producer that comes
+   * from a deleted topic is asked to send again, until its oldest batch is known.
+   */
+  private static Batch expect(
+      Call<?> call, OldestBatches.Asked asked, Batch batch, ProduceAnswer answer) {
+    Client client = call.client();
+    Optional<BatchSequence> sequence =
+        client.useCases().appendBatches().sequenceFromDeletedTopic(call.seat().cluster(), batch);
+    if (sequence.isEmpty()) {
+      client.batches().forget(asked);
+      answer.await(batch.partition(), Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+      return batch;
+    }
+    answer.await(batch.partition(), Errors.NOT_LEADER_OR_FOLLOWER);
+    return client.batches().isOldest(asked, batch.topic().id(), sequence.get())
+        ? batch.asOldest()
+        : batch;
   }
 
   private static Checked.Refused refused(Errors error) {

@@ -42,9 +42,11 @@ final class ProduceAnswer {
   private final ProduceResponseData body = new ProduceResponseData();
 
   /** The partitions whose batches are queued, in the order of the batches. */
-  private final List<PartitionProduceResponse> awaited = new ArrayList<>();
+  private final List<Awaited> awaited = new ArrayList<>();
 
   private List<PartitionProduceResponse> ofTopic = new ArrayList<>();
+
+  private record Awaited(PartitionProduceResponse response, Errors ofGap) {}
 
   ProduceAnswer(Call<ProduceRequestData> call) {
     this.seat = call.seat();
@@ -61,9 +63,13 @@ final class ProduceAnswer {
                 .setPartitionResponses(ofTopic));
   }
 
-  /** Adds a partition whose batch is about to be queued. */
-  void await(int partition) {
-    awaited.add(add(partition));
+  /**
+   * Adds a partition whose batch is about to be queued.
+   *
+   * @param ofGap the error if the batch does not follow its producer's last one
+   */
+  void await(int partition, Errors ofGap) {
+    awaited.add(new Awaited(add(partition), ofGap));
   }
 
   /** Adds a partition whose batch is refused. */
@@ -95,14 +101,14 @@ final class ProduceAnswer {
   void complete(List<Batch> batches, List<AppendOutcome> outcomes) {
     for (int i = 0; i < outcomes.size(); i++) {
       Batch batch = batches.get(i);
-      PartitionProduceResponse response = awaited.get(i);
+      PartitionProduceResponse response = awaited.get(i).response();
       startOffset(batch).ifPresent(response::setLogStartOffset);
       switch (outcomes.get(i)) {
         case Appended(long baseOffset) -> response.setBaseOffset(baseOffset);
         case Repeated(long baseOffset) -> response.setBaseOffset(baseOffset);
         case Known known -> throw new IllegalStateException("not the answer to a batch: " + known);
         case NotAppended(Reason reason, String detail) ->
-            fail(response, errorOf(reason, batch.topic()), detail);
+            fail(response, errorOf(reason, batch.topic(), awaited.get(i).ofGap()), detail);
         case Unknown(String detail) ->
             fail(
                 response,
@@ -131,7 +137,7 @@ final class ProduceAnswer {
         .map(Range::startOffset);
   }
 
-  private Errors errorOf(Reason reason, Topic topic) {
+  private Errors errorOf(Reason reason, Topic topic, Errors ofGap) {
     return switch (reason) {
       case NO_LEADER, TERM_CHANGED, CLOSED -> Errors.NOT_LEADER_OR_FOLLOWER;
       case NO_SUCH_PARTITION ->
@@ -144,7 +150,7 @@ final class ProduceAnswer {
       case INVALID_BATCH -> Errors.INVALID_RECORD;
       case PRODUCER_EXPIRED, SEQUENCE_TOO_OLD -> Errors.UNKNOWN_PRODUCER_ID;
       case APPENDED_BEFORE -> Errors.DUPLICATE_SEQUENCE_NUMBER;
-      case SEQUENCE_GAP -> Errors.OUT_OF_ORDER_SEQUENCE_NUMBER;
+      case SEQUENCE_GAP -> ofGap;
       case PRODUCER_FENCED -> Errors.INVALID_PRODUCER_EPOCH;
     };
   }

@@ -5,10 +5,17 @@ import io.ottla.broker.UseCases;
 import java.net.InetAddress;
 
 /**
- * Who sends a request. Immutable.
+ * Who sends a request. Used by the thread of its connection.
  *
  * @param id the name that the client gives itself; may be empty, and says nothing about who it is
  * @param principal who has authenticated on the connection
  * @param useCases the use cases, which refuse what the principal has no right to
+ * @param batches what the connection has shown of the order of its batches
  */
-public record Client(String id, InetAddress address, Principal principal, UseCases useCases) {}
+public record Client(
+    String id, InetAddress address, Principal principal, UseCases useCases, OldestBatches batches) {
+  /** Creates a client that has sent no batch. */
+  public Client(String id, InetAddress address, Principal principal, UseCases useCases) {
+    this(id, address, principal, useCases, new OldestBatches());
+  }
+}

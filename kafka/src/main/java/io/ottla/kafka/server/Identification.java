@@ -8,6 +8,7 @@ import io.ottla.access.caller.RateLimits;
 import io.ottla.access.right.Rights;
 import io.ottla.broker.UseCases;
 import io.ottla.kafka.request.Client;
+import io.ottla.kafka.request.OldestBatches;
 import io.ottla.kafka.request.Reply;
 import io.ottla.kafka.sasl.SaslSession;
 import io.ottla.kafka.wire.Wire;
@@ -44,6 +45,7 @@ final class Identification {
   private final Wire wire;
   private final Function<Rights, UseCases> useCases;
   private final SaslSession sasl;
+  private final OldestBatches batches = new OldestBatches();
   private volatile @Nullable Known known;
   private boolean refused;
 
@@ -117,7 +119,7 @@ final class Identification {
     Known now = known;
     return now == null
         ? new Client(id, wire.client().getAddress(), NOBODY, useCases.apply(Rights.NONE))
-        : new Client(id, wire.client().getAddress(), now.caller(), now.useCases());
+        : new Client(id, wire.client().getAddress(), now.caller(), now.useCases(), batches);
   }
 
   /** Measures what the caller uses. */

@@ -126,6 +126,10 @@ public final class ServedTopics implements AutoCloseable {
     return cluster().view().topic(name).orElseThrow();
   }
 
+  public void deleteTopic(String name) {
+    value(useCases.deleteTopic().delete(Optional.empty(), name));
+  }
+
   /** Appends one batch with an event for each time; all have the same key. */
   void append(String topic, int partition, int valueBytes, long... timesMs) {
     ByteBuffer key = ByteBuffer.allocate(1);

@@ -3,7 +3,9 @@ package io.ottla.kafka.produce;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.broker.store.DataCommand.ForgetKafkaProducers;
+import io.ottla.broker.store.PartitionRead;
 import io.ottla.kafka.fetch.ServedTopics;
+import io.ottla.log.batch.RecordBatch;
 import io.ottla.metadata.Topic;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -16,7 +18,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kafka's own producer after its partition has forgotten it, as after a day without a record. */
+/** Kafka's own producer at a partition that does not know it any more. */
 class ForgottenProducerTest {
   @TempDir private Path directory;
 
@@ -41,6 +43,30 @@ class ForgottenProducerTest {
         for (int i = 3; i < 6; i++) {
           assertThat(producer.send(new ProducerRecord<>("t", "v")).get().offset()).isEqualTo(i);
         }
+      }
+    }
+  }
+
+  @Test
+  void aProducerKeepsItsSequencesInATopicThatIsCreatedAgain()
+      throws IOException, InterruptedException, ExecutionException {
+    try (ServedTopics served = new ServedTopics(directory)) {
+      served.createTopic("t", 1);
+      try (KafkaProducer<String, String> producer =
+          new KafkaProducer<>(
+              Map.of("bootstrap.servers", served.listen()),
+              new StringSerializer(),
+              new StringSerializer())) {
+        producer.send(new ProducerRecord<>("t", "old")).get();
+        served.deleteTopic("t");
+        Topic topic = served.createTopic("t", 1);
+
+        assertThat(producer.send(new ProducerRecord<>("t", "new")).get().offset()).isZero();
+
+        var read =
+            (PartitionRead.Batches)
+                served.group(topic, 0).anyReader().orElseThrow().read(topic.id(), 0, 0, 1_000);
+        assertThat(RecordBatch.wrap(read.bytes()).baseSequence()).isEqualTo(1);
       }
     }
   }

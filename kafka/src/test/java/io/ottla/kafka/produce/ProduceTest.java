@@ -7,6 +7,7 @@ import io.ottla.broker.answer.Answer;
 import io.ottla.broker.store.OffsetLookup;
 import io.ottla.broker.store.PartitionRead;
 import io.ottla.kafka.fetch.ServedTopics;
+import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Reply;
 import io.ottla.kafka.wire.Records;
 import io.ottla.log.batch.RecordBatch;
@@ -100,6 +101,85 @@ class ProduceTest {
     assertThat(error(topic, of(id, 0, 10, "k"))).isEqualTo(Errors.NONE);
 
     assertThat(String.join("", values(topic))).isEqualTo("abcdefghijk");
+  }
+
+  /** librdkafka keeps its sequences, and stops for good if its oldest batch is out of order. */
+  @Test
+  void aProducerGoesOnWithItsSequencesInATopicThatIsCreatedAgain() throws Exception {
+    long id = newProducer();
+    assertThat(error(create("again"), of(id, 0, 0, "old"))).isEqualTo(Errors.NONE);
+    Topic topic = createAgain("again");
+    Connection connection = new Connection(topic);
+
+    assertThat(connection.send(of(id, 0, 1, "a"))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    assertThat(connection.send(of(id, 0, 2, "b"))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    assertThat(connection.send(of(id, 0, 1, "a"))).isEqualTo(Errors.NONE);
+
+    assertThat(connection.send(of(id, 0, 3, "c"))).isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    assertThat(connection.send(of(id, 0, 2, "b"))).isEqualTo(Errors.NONE);
+    assertThat(connection.send(of(id, 0, 1, "a"))).isEqualTo(Errors.NONE);
+    assertThat(connection.send(of(id, 0, 0, "x")))
+        .as("is not here")
+        .isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    assertThat(values(topic)).containsExactly("a", "b");
+  }
+
+  @Test
+  void aBatchNeverOvertakesARefusedOneInATopicThatIsCreatedAgain() throws Exception {
+    long id = newProducer();
+    create("overtaken");
+    Topic topic = createAgain("overtaken");
+    Connection connection = new Connection(topic);
+    int last = Integer.MAX_VALUE; // the sequences begin again within the first batch
+
+    for (int attempt = 0; attempt < 3; attempt++) {
+      ByteBuffer damaged = of(id, 0, last, "a", "b");
+      damaged.put(damaged.limit() - 2, (byte) 99);
+      assertThat(connection.send(damaged)).isEqualTo(Errors.CORRUPT_MESSAGE);
+      assertThat(connection.send(of(id, 0, 1, "c"))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    }
+    assertThat(new Connection(topic).send(of(id, 0, 1, "c")))
+        .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    Connection next = new Connection(topic);
+    assertThat(next.send(of(id, 0, last, "a", "b"))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    assertThat(next.send(of(id, 0, 1, "c"))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    assertThat(next.send(of(id, 0, last, "a", "b"))).isEqualTo(Errors.NONE);
+    assertThat(next.send(of(id, 0, 1, "c"))).isEqualTo(Errors.NONE);
+
+    assertThat(values(topic)).containsExactly("a", "b", "c");
+  }
+
+  @Test
+  void aProducerThatIsNewerThanTheDeletionBeginsWithZero() throws Exception {
+    create("newer");
+    Connection connection = new Connection(createAgain("newer"));
+    long id = topics.cluster().view().producersRegistered() + 1;
+
+    for (int attempt = 0; attempt < 2; attempt++) {
+      assertThat(connection.send(of(id, 0, 1, "b"))).isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    }
+  }
+
+  /** The requests of one connection to one topic. */
+  private final class Connection {
+    private final Topic topic;
+    private final Call<ProduceRequestData> first = topics.call(9, new ProduceRequestData(), 1);
+
+    Connection(Topic topic) {
+      this.topic = topic;
+    }
+
+    Errors send(ByteBuffer batch) throws InterruptedException {
+      topics.leader(topic, 0);
+      var call =
+          new Call<>(first.version(), request(9, ALL, topic, batch), first.seat(), first.client());
+      return Errors.forCode(only(body(produce.handle(call))).errorCode());
+    }
+  }
+
+  private static Topic createAgain(String name) {
+    topics.deleteTopic(name);
+    return create(name);
   }
 
   @Test
