@@ -1,5 +1,9 @@
 package io.ottla.kafka.topic;
 
+import java.util.stream.Gatherers;
+import java.util.function.Function;
+import java.util.Collection;
+import java.util.List;
 import io.ottla.access.right.Action;
 import io.ottla.broker.administer.ClusterDescription;
 import io.ottla.broker.answer.Answer;
@@ -24,7 +28,18 @@ final class Administration {
 
   private static final int LONGEST_MS = 60_000;
 
+  /** The most changes of one request that are under way at a time. */
+  private static final int AT_ONCE = 100;
+
   private Administration() {}
+
+  /**
+   * Makes the changes of a request at the same time, so that they share entries and forces of the journals. Returns the results in the order of
+   * the request.
+   */
+  static <T, R> List<R> together(Collection<T> asked, Function<T, R> change) {
+    return asked.stream().gather(Gatherers.mapConcurrent(AT_ONCE, change)).toList();
+  }
 
   /**
    * Returns the name of a topic if the caller may create, change and delete it, and can do so at

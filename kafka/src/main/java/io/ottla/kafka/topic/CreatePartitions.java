@@ -14,31 +14,27 @@ import org.apache.kafka.common.message.CreatePartitionsResponseData;
 import org.apache.kafka.common.message.CreatePartitionsResponseData.CreatePartitionsTopicResult;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Gives topics more partitions, and answers once these can be written. Stateless. */
+/** Gives topics more partitions, and answers once these can be written. Assignments of replicas are only counted. Stateless. */
 final class CreatePartitions implements Handler<CreatePartitionsRequestData> {
   @Override
   public Reply handle(Call<CreatePartitionsRequestData> call) {
     long deadlineNanos = Administration.deadlineNanos(call.body().timeoutMs());
-    var answer = new CreatePartitionsResponseData();
-    for (CreatePartitionsTopic topic : call.body().topics()) {
-      answer.results().add(create(call, topic, deadlineNanos));
-    }
-    return new Reply.Ready(answer);
+    return new Reply.Ready(new CreatePartitionsResponseData().setResults(Administration.together(call.body().topics(), topic -> create(call, topic, deadlineNanos))));
   }
 
   private static CreatePartitionsTopicResult create(
       Call<CreatePartitionsRequestData> call, CreatePartitionsTopic topic, long deadlineNanos) {
     var result = new CreatePartitionsTopicResult().setName(topic.name());
-    if (topic.assignments() != null && !topic.assignments().isEmpty()) {
-      return result
-          .setErrorCode(Errors.INVALID_REPLICA_ASSIGNMENT.code())
-          .setErrorMessage("Ottla places replicas by itself: leave the assignment out");
-    }
+    
     int present = call.seat().cluster().view().topic(topic.name()).map(Topic::partitions).orElse(0);
     if (topic.count() <= present) {
       return result
           .setErrorCode(Errors.INVALID_PARTITIONS.code())
           .setErrorMessage("the topic has %d partitions; it can only get more".formatted(present));
+    }
+    int assigned = topic.assignments() == null ? 0 : topic.assignments().size();
+    if (present > 0 && assigned > 0 && assigned != topic.count() - present) {
+      return result.setErrorCode(Errors.INVALID_REPLICA_ASSIGNMENT.code()).setErrorMessage("each new partition needs one assignment, or none does");
     }
     Answer<Done> made =
         System.nanoTime() > deadlineNanos

@@ -1,5 +1,11 @@
 package io.ottla.kafka.topic;
 
+import java.util.stream.IntStream;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.List;
+import static java.util.stream.Collectors.toList;
+import static java.util.stream.Collectors.groupingBy;
 import io.ottla.broker.administer.ClusterDescription;
 import io.ottla.broker.administer.CreateTopic;
 import io.ottla.broker.administer.TopicDescription;
@@ -22,8 +28,8 @@ import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicRe
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Creates topics, one after the other, and answers once they can be written. The number of replicas
- * is the cluster's, whatever smaller or larger number is asked for. Stateless.
+ * Creates topics, and answers once they can be written. The number of replicas
+ * is the cluster's, whatever smaller or larger number is asked for. Of an assignment of replicas, only the number of partitions counts. Stateless.
  */
 final class CreateTopics implements Handler<CreateTopicsRequestData> {
   /** What clients write to leave a number to the cluster. */
@@ -33,17 +39,20 @@ final class CreateTopics implements Handler<CreateTopicsRequestData> {
   public Reply handle(Call<CreateTopicsRequestData> call) {
     CreateTopicsRequestData asked = call.body();
     long deadlineNanos = Administration.deadlineNanos(asked.timeoutMs());
+    Answer<ClusterDescription> cluster = Administration.cluster(call);
+    Map<String, List<CreatableTopic>> byName =
+        asked.topics().stream().collect(groupingBy(CreatableTopic::name, LinkedHashMap::new, toList()));
+    List<CreatableTopicResult> results =
+        Administration.together(
+            byName.values(),
+            same ->
+                resultOf(
+                    same.size() > 1
+                        ? Administration.twice()
+                        : System.nanoTime() > deadlineNanos ? Administration.timedOut() : make(call, cluster, same.getFirst()),
+                    same.getFirst()));
     var answer = new CreateTopicsResponseData();
-    for (CreatableTopic topic : asked.topics()) {
-      if (answer.topics().find(topic.name()) != null) {
-        continue;
-      }
-      Answer<CreatableTopicResult> made =
-          asked.topics().findAll(topic.name()).size() > 1
-              ? Administration.twice()
-              : System.nanoTime() > deadlineNanos ? Administration.timedOut() : make(call, topic);
-      answer.topics().add(resultOf(made, topic));
-    }
+    answer.topics().addAll(results);
     return new Reply.Ready(answer);
   }
 
@@ -64,9 +73,9 @@ final class CreateTopics implements Handler<CreateTopicsRequestData> {
   }
 
   private static Answer<CreatableTopicResult> make(
-      Call<CreateTopicsRequestData> call, CreatableTopic topic) {
+      Call<CreateTopicsRequestData> call, Answer<ClusterDescription> described, CreatableTopic topic) {
     return Administration.operable(call, topic.name())
-        .then(name -> Administration.cluster(call))
+        .then(_ -> described)
         .then(
             cluster -> {
               Optional<CreatableTopicResult> impossible = impossible(cluster, topic);
@@ -81,12 +90,12 @@ final class CreateTopics implements Handler<CreateTopicsRequestData> {
       ClusterDescription cluster, CreatableTopic topic) {
     int brokers = cluster.brokers().size();
     int replicas = topic.replicationFactor();
-    if (!topic.assignments().isEmpty()) {
-      return Optional.of(
-          refused(
-              topic,
-              Errors.INVALID_REPLICA_ASSIGNMENT,
-              "Ottla places replicas by itself: leave the assignment out"));
+    int assigned = topic.assignments().size();
+    if (assigned > 0 && (replicas != UNSPECIFIED || topic.numPartitions() != UNSPECIFIED)) {
+      return Optional.of(refused(topic, Errors.INVALID_REQUEST, "with an assignment, the numbers of partitions and replicas must be -1"));
+    }
+    if (!IntStream.range(0, assigned).allMatch(p -> topic.assignments().find(p) != null)) {
+      return Optional.of(refused(topic, Errors.INVALID_REPLICA_ASSIGNMENT, "the partitions must be numbered from 0 without a gap"));
     }
     if (replicas != UNSPECIFIED && (replicas < 1 || replicas > brokers)) {
       return Optional.of(
@@ -116,13 +125,12 @@ final class CreateTopics implements Handler<CreateTopicsRequestData> {
       CreatableTopic topic,
       TopicConfig config) {
     CreateTopic createTopic = call.client().useCases().createTopic();
+ int partitions = topic.assignments().isEmpty() ? topic.numPartitions() : topic.assignments().size();
     var request =
         new CreateTopic.Request(
             Administration.clusterName(call),
             topic.name(),
-            topic.numPartitions() == UNSPECIFIED
-                ? OptionalInt.empty()
-                : OptionalInt.of(topic.numPartitions()),
+            partitions == UNSPECIFIED ? OptionalInt.empty() : OptionalInt.of(partitions),
             OptionalDouble.of(config.retentionHours()),
             OptionalLong.of(config.retentionBytes()),
             OptionalLong.of(config.segmentBytes()),

@@ -1,5 +1,6 @@
 package io.ottla.kafka.topic;
 
+import java.util.LinkedHashSet;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Done;
 import io.ottla.broker.answer.Refusal;
@@ -18,7 +19,7 @@ import org.apache.kafka.common.message.DeleteTopicsResponseData;
 import org.apache.kafka.common.message.DeleteTopicsResponseData.DeletableTopicResult;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Deletes topics and their records, one after the other. Stateless. */
+/** Deletes topics and their records. Stateless. */
 final class DeleteTopics implements Handler<DeleteTopicsRequestData> {
   /** The first version in which topics may be named by their ids. */
   private static final short BY_ID = 6;
@@ -34,12 +35,7 @@ final class DeleteTopics implements Handler<DeleteTopicsRequestData> {
                 .toList();
     long deadlineNanos = Administration.deadlineNanos(asked.timeoutMs());
     var answer = new DeleteTopicsResponseData();
-    Set<DeleteTopicState> done = new HashSet<>();
-    for (DeleteTopicState topic : topics) {
-      if (done.add(topic)) {
-        answer.responses().add(delete(call, topic, deadlineNanos));
-      }
-    }
+    answer.responses().addAll(Administration.together(new LinkedHashSet<>(topics), topic -> delete(call, topic, deadlineNanos)));
     return new Reply.Ready(answer);
   }
 

@@ -89,6 +89,19 @@ final class AskedCluster implements AutoCloseable {
     return cluster().view().topic(name);
   }
 
+  /** Returns the number of entries of all data groups together. */
+  long dataEntries() {
+    return IntStream.rangeClosed(1, 3).mapToLong(this::entriesOf).sum();
+  }
+
+  private long entriesOf(int group) {
+    return IntStream.rangeClosed(1, 3)
+        .mapToObj(broker -> deployment.all().getFirst().broker(broker).orElseThrow().raft().orElseThrow())
+        .mapToLong(raft -> raft.status(group).appliedIndex())
+        .max()
+        .orElseThrow();
+  }
+
   /** Appends events, each of one byte. */
   void append(String topic, int partition, int count) {
     List<Event> events =
