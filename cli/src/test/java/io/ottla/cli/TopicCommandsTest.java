@@ -94,6 +94,16 @@ class TopicCommandsTest {
   }
 
   @Test
+  void alterChangesThePolicyAndTheSegments() {
+    shell.server.answer("PATCH /topic/liked", 200, Shell.TOPIC);
+
+    shell.run("topic", "alter", "liked", "--cleanup-policy", "delete", "--segment-bytes", "4096");
+
+    assertThat(shell.server.received().getFirst().body())
+        .isEqualTo("{\"segment_bytes\":4096,\"cleanup_policy\":\"delete\"}");
+  }
+
+  @Test
   void alterWithoutAChangeIsNotSent() {
     Ended ended = shell.run("topic", "alter", "liked");
 

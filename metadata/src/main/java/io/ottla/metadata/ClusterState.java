@@ -26,4 +26,5 @@ record ClusterState(
     List<Consumer> consumers,
     List<Producer> producers,
     @JacksonInject(value = MetadataCodec.NO_ELEMENTS, useInput = TRUE) List<Topic> restoring,
-    @JacksonInject(value = MetadataCodec.NO_DELETIONS, useInput = TRUE) List<DeletedTopic> deletedTopics) {}
+    @JacksonInject(value = MetadataCodec.NO_DELETIONS, useInput = TRUE)
+        List<DeletedTopic> deletedTopics) {}

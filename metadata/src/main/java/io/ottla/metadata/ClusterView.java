@@ -73,9 +73,10 @@ public final class ClusterView {
       TreePMap<String, Topic> byName,
       TreePMap<UUID, Topic> byId,
       TreePMap<UUID, Topic> restoring,
- TreePMap<String, DeletedTopic> deleted) {
+      TreePMap<String, DeletedTopic> deleted) {
     Topics with(Topic topic) {
-      return new Topics(byName.plus(topic.name(), topic), byId.plus(topic.id(), topic), restoring, deleted);
+      return new Topics(
+          byName.plus(topic.name(), topic), byId.plus(topic.id(), topic), restoring, deleted);
     }
 
     Topics without(Topic topic) {
@@ -283,7 +284,7 @@ public final class ClusterView {
         List.copyOf(consumers()),
         List.copyOf(producers()),
         List.copyOf(restoring()),
- List.copyOf(topics.deleted.values()));
+        List.copyOf(topics.deleted.values()));
   }
 
   static ClusterView of(ClusterState state) {

@@ -39,11 +39,14 @@ import tools.jackson.databind.json.JsonMapper;
 public final class MetadataCodec {
   private static final byte VERSION = 1;
 
-  /** The names of the values that fields get if older entries and checkpoints lack them. A record can use each name once. */
+  /**
+   * The names of the values that fields get if older entries and checkpoints lack them. A record
+   * can use each name once.
+   */
   static final String NO_GROUP = "no group";
 
   static final String NO_ELEMENTS = "no elements";
- static final String NO_DELETIONS = "no deletions";
+  static final String NO_DELETIONS = "no deletions";
 
   /** Writes and reads a codec by the text that settings use. */
   private interface CompressionText {
@@ -55,7 +58,9 @@ public final class MetadataCodec {
       JsonMapper.builder()
           .addMixIn(Compression.class, CompressionText.class)
           .injectableValues(
-              new InjectableValues.Std(Map.of(NO_GROUP, Topic.ANY_GROUP, NO_ELEMENTS, List.of(), NO_DELETIONS, List.of())))
+              new InjectableValues.Std(
+                  Map.of(
+                      NO_GROUP, Topic.ANY_GROUP, NO_ELEMENTS, List.of(), NO_DELETIONS, List.of())))
           .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
           .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
           .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)

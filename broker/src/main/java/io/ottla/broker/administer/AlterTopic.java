@@ -126,7 +126,6 @@ public final class AlterTopic {
     Optional<Refusal> bad =
         badPartitions
             .or(() -> TopicRules.configRefusal(config))
-            .or(() -> uncompacted(topic, config))
             .or(() -> request.compression().flatMap(TopicRules::codecRefusal));
     if (bad.isPresent()) {
       return Answer.refused(bad.get());
@@ -136,21 +135,6 @@ public final class AlterTopic {
       return Answer.refused(Refusal.diskFull(shortage.get()));
     }
     return Answer.ok(new Change(cluster, topic, config, partitions));
-  }
-
-  /**
-   * Returns a refusal if the topic would be compacted no more. Readers share batches that they have
-   * decoded. Where nothing is compacted, they would also take those from before a compaction, and
-   * read the old value of a deleted key.
-   */
-  private static Optional<Refusal> uncompacted(Topic topic, TopicConfig config) {
-    return topic.config().compacted() && !config.compacted()
-        ? Optional.of(
-            Refusal.of(
-                    RefusalCode.TOPIC_COMPACTED,
-                    "topic " + topic.name() + " stays compacted; compact,delete is possible")
-                .inField("cleanup_policy"))
-        : Optional.empty();
   }
 
   private static Answer<TopicDescription> submit(Change change) {
@@ -169,7 +153,7 @@ public final class AlterTopic {
             result ->
                 switch (result) {
                   case MetadataResult.TopicAltered altered ->
-                      PartitionChanges.awaitServed(cluster, altered.topic(), deadlineNanos)
+                      PartitionChanges.awaitConfigured(cluster, altered.topic(), deadlineNanos)
                           .then(served -> Answer.ok(TopicDescriptions.of(cluster, served)));
                   case MetadataResult.PartitionsShrink shrink ->
                       Answer.refused(

@@ -25,6 +25,20 @@ final class PartitionChanges {
   }
 
   /**
+   * Waits until every partition of the topic can be written and has the topic's settings. Returns
+   * {@code NOT_READY} if that takes too long.
+   */
+  static Answer<Topic> awaitConfigured(Cluster cluster, Topic topic, long deadlineNanos) {
+    return await(cluster, () -> cluster.upkeep().reconciler().isConfigured(topic), deadlineNanos)
+        ? Answer.ok(topic)
+        : Answer.refused(
+            RefusalCode.NOT_READY,
+            "topic "
+                + topic.name()
+                + " is changed, but not all of its partitions have a leader yet");
+  }
+
+  /**
    * Waits until no group's leader holds a partition of the topic; returns false if that takes too
    * long.
    */

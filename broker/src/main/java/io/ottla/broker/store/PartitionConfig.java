@@ -32,13 +32,16 @@ public record PartitionConfig(
    */
   private static final long LARGEST_COMPACTED_SEGMENT_BYTES = 16 << 20;
 
+  /** The smallest size limit that a retention by size gives to segments. Each one costs files. */
+  private static final long SMALLEST_RETAINED_SEGMENT_BYTES = 256 << 10;
+
   private static final int SEGMENTS_PER_RETENTION = 4;
   private static final int INDEX_INTERVAL_BYTES = 4096;
 
   /**
    * Returns the configuration that the metadata wants. Records are removed by whole segments, so a
-   * segment covers at most a fraction of the retention time. A compacted partition has small
-   * segments.
+   * segment covers at most a fraction of the retention time and size. A compacted partition has
+   * small segments.
    */
   public static PartitionConfig of(TopicConfig config) {
     long retentionMs = config.retentionMs();
@@ -51,6 +54,10 @@ public record PartitionConfig(
         config.compacted()
             ? Math.min(config.segmentBytes(), LARGEST_COMPACTED_SEGMENT_BYTES)
             : config.segmentBytes();
+    if (config.retained() && config.retentionBytes() >= 0) {
+      long fraction = config.retentionBytes() / SEGMENTS_PER_RETENTION;
+      segmentBytes = Math.min(segmentBytes, Math.max(fraction, SMALLEST_RETAINED_SEGMENT_BYTES));
+    }
     return new PartitionConfig(
         segmentBytes,
         segmentMs,

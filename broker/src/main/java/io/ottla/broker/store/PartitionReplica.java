@@ -35,8 +35,8 @@ public final class PartitionReplica {
    */
   private volatile boolean directoryDurable;
 
-  /** Whether compaction may have removed records since the replica was opened, or may do so. */
-  private volatile boolean wasCompacted;
+  /** The offset below which compaction had removed records when the configuration was last set. */
+  private volatile long compactedBelow;
 
   PartitionReplica(
       PartitionMetadata metadata,
@@ -51,7 +51,7 @@ public final class PartitionReplica {
     this.producers = producers;
     this.kafkaProducers = kafkaProducers;
     this.config = config;
-    this.wasCompacted = config.compacted();
+    this.compactedBelow = compactedBelow(log);
     this.directoryName = directoryName;
     this.directoryDurable = directoryDurable;
   }
@@ -86,9 +86,23 @@ public final class PartitionReplica {
     return log.endOffset();
   }
 
-  /** Returns the offset below which compaction may remove records; 0 if it never does. */
+  /**
+   * Returns the offset below which compaction has removed records, or may do so; 0 if there is
+   * none.
+   */
   long compactableBelow() {
-    return wasCompacted ? log.activeOffset() : 0;
+    return config.compacted() ? log.activeOffset() : compactedBelow;
+  }
+
+  /** Returns the offset behind the last compacted segment, which is never the active one. */
+  private static long compactedBelow(PartitionLog log) {
+    List<SegmentSummary> segments = log.segments();
+    for (int i = segments.size() - 1; i > 0; i--) {
+      if (segments.get(i - 1).compactions() > 0) {
+        return segments.get(i).baseOffset();
+      }
+    }
+    return 0;
   }
 
   /** Returns the total size of the partition's segments, in bytes. */
@@ -143,7 +157,7 @@ public final class PartitionReplica {
   }
 
   void configure(PartitionConfig next) {
-    wasCompacted |= next.compacted();
+    compactedBelow = compactedBelow(log);
     config = next;
     log.configure(next.logConfig());
   }

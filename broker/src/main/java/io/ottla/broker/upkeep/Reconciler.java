@@ -12,6 +12,7 @@ import io.ottla.metadata.MetadataCommand;
 import io.ottla.metadata.Topic;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -95,6 +96,20 @@ public final class Reconciler implements AutoCloseable {
         .leaderReader()
         .flatMap(leader -> leader.range(topic.id(), partition))
         .isPresent();
+  }
+
+  /**
+   * Returns whether each partition of the topic exists on the leader of its group, with the topic's
+   * settings.
+   */
+  public boolean isConfigured(Topic topic) {
+    Map<PartitionId, PartitionConfig> present = new HashMap<>();
+    for (int number : new HashSet<>(topic.groupOfPartition())) {
+      cluster.dataGroup(number).ledHere().ifPresent(led -> present.putAll(led.configs()));
+    }
+    PartitionConfig wanted = PartitionConfig.of(topic.config());
+    return IntStream.range(0, topic.partitions())
+        .allMatch(partition -> wanted.equals(present.get(new PartitionId(topic.id(), partition))));
   }
 
   /**

@@ -2,15 +2,27 @@ package io.ottla.broker.host;
 
 import static io.ottla.broker.host.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.ottla.broker.administer.AlterTopic;
+import io.ottla.broker.append.Event;
+import io.ottla.broker.produce.ProduceEvents;
+import io.ottla.broker.produce.ProduceRequest;
+import io.ottla.broker.store.LedReplica;
+import io.ottla.broker.store.PartitionId;
 import io.ottla.metadata.TopicConfig;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.Random;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,6 +54,59 @@ class AlterTopicTest {
         assertThat(config.maxRecordBytes()).isEqualTo(maxRecordBytes);
       }
     }
+  }
+
+  /** Otherwise the old settings would remove events that are published after the answer. */
+  @Test
+  void theLeadersHaveAChangeWhenItIsAnswered() throws IOException {
+    try (var deployment = TestDeployment.open(data)) {
+      deployment.createCluster("c1", 1);
+      var id = new PartitionId(deployment.createTopic("t", 1).topicId(), 0);
+      var alter = new AlterTopic(deployment.deployment());
+      LedReplica led = led(deployment);
+      for (int i = 1; i <= 20; i++) {
+        value(alter.alter(change(OptionalLong.of(i), OptionalInt.empty())));
+
+        assertThat(led.configs().get(id).retentionBytes()).isEqualTo(i);
+      }
+    }
+  }
+
+  @Test
+  void aSmallRetentionBySizeHoldsWithTheUsualSegments() throws IOException {
+    try (var deployment = TestDeployment.open(data)) {
+      deployment.createCluster("c1", 1);
+      UUID id = deployment.createTopic("t", 1).topicId();
+      value(
+          new AlterTopic(deployment.deployment())
+              .alter(change(OptionalLong.of(1_000_000), OptionalInt.empty())));
+      var produce = new ProduceEvents(deployment.deployment(), InstantSource.system());
+      byte[] noise = new byte[100_000];
+      new Random(1).nextBytes(noise);
+      var event = new Event(0, null, ByteBuffer.wrap(noise), List.of(), Event.NO_TIMESTAMP);
+
+      for (int i = 0; i < 30; i++) {
+        value(
+            produce.produce(
+                new ProduceRequest(
+                    Optional.empty(),
+                    "t",
+                    List.of(event),
+                    Duration.ofSeconds(30),
+                    Optional.empty())));
+      }
+
+      await()
+          .atMost(Duration.ofSeconds(20))
+          .untilAsserted(
+              () ->
+                  assertThat(led(deployment).reader().extent(id, 0).orElseThrow().sizeBytes())
+                      .isBetween(1_000_000L, 1_300_000L));
+    }
+  }
+
+  private static LedReplica led(TestDeployment deployment) {
+    return TestDeployment.awaitLed(deployment.deployment().all().getFirst().dataGroup(1));
   }
 
   private static AlterTopic.Request change(

@@ -10,7 +10,6 @@ import io.ottla.broker.administer.ControlBroker.StopMode;
 import io.ottla.broker.administer.CreateTopic;
 import io.ottla.broker.administer.TopicDescription;
 import io.ottla.broker.answer.Answer;
-import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.fetch.FetchEvents;
 import io.ottla.broker.fetch.FetchRequest;
@@ -155,7 +154,7 @@ class CompactorTest {
   }
 
   @Test
-  void aTopicCanBecomeCompactedButNotTheOtherWayRound() throws IOException {
+  void aTopicCanBecomeCompactedAndTheOtherWayRound() throws IOException {
     try (var deployment = TestDeployment.open(config)) {
       deployment.createCluster("c1", 3);
       createTopic(deployment, CleanupPolicy.DELETE);
@@ -170,11 +169,12 @@ class CompactorTest {
       awaitEqualFiles(deployment);
       assertThat(readTable(deployment)).isEqualTo(table);
       value(alter(deployment, CleanupPolicy.COMPACT_AND_DELETE));
-      assertThat(alter(deployment, CleanupPolicy.DELETE))
-          .isInstanceOfSatisfying(
-              Answer.Refused.class,
-              refused ->
-                  assertThat(refused.refusal().code()).isEqualTo(RefusalCode.TOPIC_COMPACTED));
+      value(alter(deployment, CleanupPolicy.DELETE));
+      publish(deployment, 150);
+      long uncompacted = bytes(deployment);
+      compactor(deployment).sweep();
+      assertThat(bytes(deployment)).isEqualTo(uncompacted);
+      assertThat(readTable(deployment)).isEqualTo(table);
     }
   }
 
@@ -183,16 +183,24 @@ class CompactorTest {
   void whatWasReadBeforeACompactionIsNotReadAgainAfterIt() throws IOException {
     try (var deployment = TestDeployment.open(config)) {
       deployment.createCluster("c1", 1);
-      createTopic(deployment);
+      createTopic(deployment, CleanupPolicy.DELETE);
       publish(deployment, 150);
       var reads = new FetchEvents(deployment.deployment(), new BatchReader());
       List<Long> all = offsets(reads, 0, 1_000);
       long before = bytes(deployment);
+      value(alter(deployment, CleanupPolicy.COMPACT));
 
       TestDeployment.untilDone(compactor(deployment)::sweep, () -> bytes(deployment) < before / 2);
 
       var fresh = new FetchEvents(deployment.deployment(), new BatchReader());
       assertThat(offsets(reads, 0, 1_000)).isNotEqualTo(all).isEqualTo(offsets(fresh, 0, 1_000));
+
+      // Nor from a replica that was opened when nothing was compacted any more.
+      value(alter(deployment, CleanupPolicy.DELETE));
+      value(new ControlBroker(deployment.deployment()).stop("c1", 1, StopMode.CLEAN));
+      value(new ControlBroker(deployment.deployment()).start("c1", 1));
+      deployment.awaitReady();
+      assertThat(offsets(reads, 0, 1_000)).isEqualTo(offsets(fresh, 0, 1_000));
     }
   }
 

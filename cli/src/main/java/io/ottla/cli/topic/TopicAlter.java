@@ -57,7 +57,7 @@ public final class TopicAlter extends AdminCommand {
       names = "--cleanup-policy",
       paramLabel = "POLICY",
       completionCandidates = Names.CleanupPolicies.class,
-      description = "delete, compact or compact,delete. A compacted topic stays compacted.")
+      description = "delete, compact or compact,delete.")
   private @Nullable String cleanupPolicy;
 
   @Option(

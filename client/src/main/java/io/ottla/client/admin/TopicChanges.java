@@ -12,8 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param retentionBytes the number of bytes that are kept of each partition; -1 for all
  * @param segmentBytes the size that a segment file reaches before the next one begins
  * @param compression the compression of records from now on
- * @param cleanupPolicy the cleanup policy: delete, compact or compact,delete. A compacted topic
- *     stays compacted
+ * @param cleanupPolicy the cleanup policy: delete, compact or compact,delete
  * @param maxRecordBytes the size of the largest record from now on
  */
 public record TopicChanges(

@@ -513,7 +513,7 @@ paths:
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [compression_unavailable, partitions_cannot_shrink, topic_compacted]
+              x-codes: [compression_unavailable, partitions_cannot_shrink]
         '429': {$ref: '#/components/responses/TooManyPartitions'}
         '500': {$ref: '#/components/responses/Failed'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -2730,7 +2730,7 @@ components:
           maximum: 1073741824
         compression: {$ref: '#/components/schemas/Compression'}
         cleanup_policy:
-          description: See `NewTopic`. A compacted topic stays compacted
+          description: See `NewTopic`. It can be changed in both directions
           type: string
           enum: [delete, compact, 'compact,delete', 'delete,compact']
         max_record_bytes: {description: 'The largest key, value and headers of an event together', type: integer, minimum: 1, maximum: 3145728}

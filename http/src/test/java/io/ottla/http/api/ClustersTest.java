@@ -269,8 +269,7 @@ class ClustersTest {
             .ok(200);
     api.send("PATCH", "/topic/liked", "{\"partitions\":3}")
         .problem(422, "partitions_cannot_shrink");
-    api.send("PATCH", "/topic/liked", "{\"cleanup_policy\":\"delete\"}")
-        .problem(422, "topic_compacted");
+    JsonNode back = api.send("PATCH", "/topic/liked", "{\"cleanup_policy\":\"delete\"}").ok(200);
     api.send("PATCH", "/topic/liked", "{\"segment_bytes\":1}").invalid("segment_bytes");
 
     assertThat(changed.get("partitions")).hasSize(4);
@@ -278,6 +277,7 @@ class ClustersTest {
     assertThat(changed.get("max_record_bytes").asInt()).isEqualTo(9);
     assertThat(changed.get("segment_bytes").asInt()).isEqualTo(65_536);
     assertThat(changed.get("cleanup_policy").asString()).isEqualTo("compact,delete");
+    assertThat(back.get("cleanup_policy").asString()).isEqualTo("delete");
     assertThat(changed.get("retention_bytes").asInt()).isEqualTo(1000000);
 
     assertThat(api.delete("/topic/liked").status()).isEqualTo(204);

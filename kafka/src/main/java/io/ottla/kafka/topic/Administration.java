@@ -1,9 +1,5 @@
 package io.ottla.kafka.topic;
 
-import java.util.stream.Gatherers;
-import java.util.function.Function;
-import java.util.Collection;
-import java.util.List;
 import io.ottla.access.right.Action;
 import io.ottla.broker.administer.ClusterDescription;
 import io.ottla.broker.answer.Answer;
@@ -13,9 +9,13 @@ import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.serve.Permit;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.ErrorCodes;
+import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Gatherers;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -34,8 +34,8 @@ final class Administration {
   private Administration() {}
 
   /**
-   * Makes the changes of a request at the same time, so that they share entries and forces of the journals. Returns the results in the order of
-   * the request.
+   * Makes the changes of a request at the same time, so that they share entries and forces of the
+   * journals. Returns the results in the order of the request.
    */
   static <T, R> List<R> together(Collection<T> asked, Function<T, R> change) {
     return asked.stream().gather(Gatherers.mapConcurrent(AT_ONCE, change)).toList();

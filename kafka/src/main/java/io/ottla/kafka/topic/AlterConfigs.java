@@ -15,7 +15,8 @@ import org.apache.kafka.common.message.AlterConfigsResponseData.AlterConfigsReso
 
 /**
  * Replaces the settings of topics, as older clients do. A setting that is not given gets its usual
- * value, or stays if it cannot be changed. Stateless.
+ * value, but the cleanup policy stays: otherwise retention would empty a table whose owner left it
+ * out. Stateless.
  */
 final class AlterConfigs implements Handler<AlterConfigsRequestData> {
   @Override

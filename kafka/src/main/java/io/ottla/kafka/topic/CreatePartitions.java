@@ -14,18 +14,25 @@ import org.apache.kafka.common.message.CreatePartitionsResponseData;
 import org.apache.kafka.common.message.CreatePartitionsResponseData.CreatePartitionsTopicResult;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Gives topics more partitions, and answers once these can be written. Assignments of replicas are only counted. Stateless. */
+/**
+ * Gives topics more partitions, and answers once these can be written. Assignments of replicas are
+ * only counted. Stateless.
+ */
 final class CreatePartitions implements Handler<CreatePartitionsRequestData> {
   @Override
   public Reply handle(Call<CreatePartitionsRequestData> call) {
     long deadlineNanos = Administration.deadlineNanos(call.body().timeoutMs());
-    return new Reply.Ready(new CreatePartitionsResponseData().setResults(Administration.together(call.body().topics(), topic -> create(call, topic, deadlineNanos))));
+    return new Reply.Ready(
+        new CreatePartitionsResponseData()
+            .setResults(
+                Administration.together(
+                    call.body().topics(), topic -> create(call, topic, deadlineNanos))));
   }
 
   private static CreatePartitionsTopicResult create(
       Call<CreatePartitionsRequestData> call, CreatePartitionsTopic topic, long deadlineNanos) {
     var result = new CreatePartitionsTopicResult().setName(topic.name());
-    
+
     int present = call.seat().cluster().view().topic(topic.name()).map(Topic::partitions).orElse(0);
     if (topic.count() <= present) {
       return result
@@ -34,7 +41,9 @@ final class CreatePartitions implements Handler<CreatePartitionsRequestData> {
     }
     int assigned = topic.assignments() == null ? 0 : topic.assignments().size();
     if (present > 0 && assigned > 0 && assigned != topic.count() - present) {
-      return result.setErrorCode(Errors.INVALID_REPLICA_ASSIGNMENT.code()).setErrorMessage("each new partition needs one assignment, or none does");
+      return result
+          .setErrorCode(Errors.INVALID_REPLICA_ASSIGNMENT.code())
+          .setErrorMessage("each new partition needs one assignment, or none does");
     }
     Answer<Done> made =
         System.nanoTime() > deadlineNanos

@@ -1,11 +1,8 @@
 package io.ottla.kafka.topic;
 
-import java.util.stream.IntStream;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.List;
-import static java.util.stream.Collectors.toList;
 import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toList;
+
 import io.ottla.broker.administer.ClusterDescription;
 import io.ottla.broker.administer.CreateTopic;
 import io.ottla.broker.administer.TopicDescription;
@@ -15,10 +12,14 @@ import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Reply;
 import io.ottla.metadata.TopicConfig;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopicConfig;
@@ -28,8 +29,9 @@ import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicRe
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Creates topics, and answers once they can be written. The number of replicas
- * is the cluster's, whatever smaller or larger number is asked for. Of an assignment of replicas, only the number of partitions counts. Stateless.
+ * Creates topics, and answers once they can be written. The number of replicas is the cluster's,
+ * whatever smaller or larger number is asked for. Of an assignment of replicas, only the number of
+ * partitions counts. Stateless.
  */
 final class CreateTopics implements Handler<CreateTopicsRequestData> {
   /** What clients write to leave a number to the cluster. */
@@ -41,7 +43,8 @@ final class CreateTopics implements Handler<CreateTopicsRequestData> {
     long deadlineNanos = Administration.deadlineNanos(asked.timeoutMs());
     Answer<ClusterDescription> cluster = Administration.cluster(call);
     Map<String, List<CreatableTopic>> byName =
-        asked.topics().stream().collect(groupingBy(CreatableTopic::name, LinkedHashMap::new, toList()));
+        asked.topics().stream()
+            .collect(groupingBy(CreatableTopic::name, LinkedHashMap::new, toList()));
     List<CreatableTopicResult> results =
         Administration.together(
             byName.values(),
@@ -49,7 +52,9 @@ final class CreateTopics implements Handler<CreateTopicsRequestData> {
                 resultOf(
                     same.size() > 1
                         ? Administration.twice()
-                        : System.nanoTime() > deadlineNanos ? Administration.timedOut() : make(call, cluster, same.getFirst()),
+                        : System.nanoTime() > deadlineNanos
+                            ? Administration.timedOut()
+                            : make(call, cluster, same.getFirst()),
                     same.getFirst()));
     var answer = new CreateTopicsResponseData();
     answer.topics().addAll(results);
@@ -73,7 +78,9 @@ final class CreateTopics implements Handler<CreateTopicsRequestData> {
   }
 
   private static Answer<CreatableTopicResult> make(
-      Call<CreateTopicsRequestData> call, Answer<ClusterDescription> described, CreatableTopic topic) {
+      Call<CreateTopicsRequestData> call,
+      Answer<ClusterDescription> described,
+      CreatableTopic topic) {
     return Administration.operable(call, topic.name())
         .then(_ -> described)
         .then(
@@ -92,10 +99,18 @@ final class CreateTopics implements Handler<CreateTopicsRequestData> {
     int replicas = topic.replicationFactor();
     int assigned = topic.assignments().size();
     if (assigned > 0 && (replicas != UNSPECIFIED || topic.numPartitions() != UNSPECIFIED)) {
-      return Optional.of(refused(topic, Errors.INVALID_REQUEST, "with an assignment, the numbers of partitions and replicas must be -1"));
+      return Optional.of(
+          refused(
+              topic,
+              Errors.INVALID_REQUEST,
+              "with an assignment, the numbers of partitions and replicas must be -1"));
     }
     if (!IntStream.range(0, assigned).allMatch(p -> topic.assignments().find(p) != null)) {
-      return Optional.of(refused(topic, Errors.INVALID_REPLICA_ASSIGNMENT, "the partitions must be numbered from 0 without a gap"));
+      return Optional.of(
+          refused(
+              topic,
+              Errors.INVALID_REPLICA_ASSIGNMENT,
+              "the partitions must be numbered from 0 without a gap"));
     }
     if (replicas != UNSPECIFIED && (replicas < 1 || replicas > brokers)) {
       return Optional.of(
@@ -125,7 +140,8 @@ final class CreateTopics implements Handler<CreateTopicsRequestData> {
       CreatableTopic topic,
       TopicConfig config) {
     CreateTopic createTopic = call.client().useCases().createTopic();
- int partitions = topic.assignments().isEmpty() ? topic.numPartitions() : topic.assignments().size();
+    int partitions =
+        topic.assignments().isEmpty() ? topic.numPartitions() : topic.assignments().size();
     var request =
         new CreateTopic.Request(
             Administration.clusterName(call),

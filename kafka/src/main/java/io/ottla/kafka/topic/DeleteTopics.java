@@ -1,6 +1,5 @@
 package io.ottla.kafka.topic;
 
-import java.util.LinkedHashSet;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Done;
 import io.ottla.broker.answer.Refusal;
@@ -8,10 +7,9 @@ import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Reply;
 import io.ottla.metadata.Topic;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData.DeleteTopicState;
@@ -35,7 +33,11 @@ final class DeleteTopics implements Handler<DeleteTopicsRequestData> {
                 .toList();
     long deadlineNanos = Administration.deadlineNanos(asked.timeoutMs());
     var answer = new DeleteTopicsResponseData();
-    answer.responses().addAll(Administration.together(new LinkedHashSet<>(topics), topic -> delete(call, topic, deadlineNanos)));
+    answer
+        .responses()
+        .addAll(
+            Administration.together(
+                new LinkedHashSet<>(topics), topic -> delete(call, topic, deadlineNanos)));
     return new Reply.Ready(answer);
   }
 

@@ -96,7 +96,8 @@ final class AskedCluster implements AutoCloseable {
 
   private long entriesOf(int group) {
     return IntStream.rangeClosed(1, 3)
-        .mapToObj(broker -> deployment.all().getFirst().broker(broker).orElseThrow().raft().orElseThrow())
+        .mapToObj(
+            broker -> deployment.all().getFirst().broker(broker).orElseThrow().raft().orElseThrow())
         .mapToLong(raft -> raft.status(group).appliedIndex())
         .max()
         .orElseThrow();

@@ -184,8 +184,6 @@ class SettingsTest {
     createTopic("fixed", "cleanup.policy=compact");
     TopicConfig before = config("fixed");
 
-    assertThat(change("fixed", false, SET, "cleanup.policy", "delete"))
-        .isEqualTo(Errors.POLICY_VIOLATION);
     assertThat(change("fixed", false, SUBTRACT, "retention.ms", "1"))
         .isEqualTo(Errors.INVALID_CONFIG);
     assertThat(change("fixed", false, SET, "segment.bytes", "1")).isEqualTo(Errors.INVALID_CONFIG);
@@ -282,6 +280,16 @@ class SettingsTest {
             "retention.bytes",
             "retention.ms",
             "segment.bytes");
+  }
+
+  @Test
+  void aCompactedTopicIsCompactedNoMore() {
+    createTopic("table", "cleanup.policy=compact");
+
+    assertThat(change("table", false, SET, "cleanup.policy", "delete")).isEqualTo(Errors.NONE);
+
+    assertThat(config("table").cleanupPolicy()).isEqualTo(CleanupPolicy.DELETE);
+    cluster.append("table", 0, 1); // without a key
   }
 
   @Test

@@ -1,6 +1,5 @@
 package io.ottla.kafka.topic;
 
-import java.util.stream.IntStream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.access.right.Rights;
@@ -11,6 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
@@ -110,7 +110,6 @@ class TopicsTest {
   void everyVersionSaysWhyATopicIsNotCreated() {
     create(2, topic("taken", 1, 1));
     for (int version = 2; version <= 7; version++) {
-      
 
       CreateTopicsResponseData answer =
           create(
@@ -122,7 +121,9 @@ class TopicsTest {
               topic("many-replicas", 1, 4),
               topic("twice", 1, 1),
               topic("twice", 2, 1),
-              assigned(topic("by-hand", -1, -1), 1, 2), assigned(topic("both", 1, -1), 0), with(topic("unknown-setting", 1, 1), "colour", "red"),
+              assigned(topic("by-hand", -1, -1), 1, 2),
+              assigned(topic("both", 1, -1), 0),
+              with(topic("unknown-setting", 1, 1), "colour", "red"),
               with(topic("bad-value", 1, 1), "retention.ms", "soon"),
               with(topic("too-large", 1, 1), "max.message.bytes", "10485760"));
 
@@ -136,7 +137,8 @@ class TopicsTest {
                   Map.entry("no-partitions", Errors.INVALID_PARTITIONS),
                   Map.entry("many-replicas", Errors.INVALID_REPLICATION_FACTOR),
                   Map.entry("twice", Errors.INVALID_REQUEST),
-                  Map.entry("by-hand", Errors.INVALID_REPLICA_ASSIGNMENT), Map.entry("both", Errors.INVALID_REQUEST),
+                  Map.entry("by-hand", Errors.INVALID_REPLICA_ASSIGNMENT),
+                  Map.entry("both", Errors.INVALID_REQUEST),
                   Map.entry("unknown-setting", Errors.INVALID_CONFIG),
                   Map.entry("bad-value", Errors.INVALID_CONFIG),
                   Map.entry("too-large", Errors.INVALID_CONFIG)));
@@ -145,17 +147,28 @@ class TopicsTest {
 
   private static CreatableTopic assigned(CreatableTopic topic, int... partitions) {
     for (int partition : partitions) {
-      topic.assignments().add(new CreatableReplicaAssignment().setPartitionIndex(partition).setBrokerIds(List.of(1, 2)));
+      topic
+          .assignments()
+          .add(
+              new CreatableReplicaAssignment()
+                  .setPartitionIndex(partition)
+                  .setBrokerIds(List.of(1, 2)));
     }
     return topic;
   }
 
   @Test
   void anAssignmentOfReplicasGivesTheNumberOfPartitions() {
-    CreatableTopicResult made = create(7, assigned(topic("assigned", -1, -1), 1, 0)).topics().find("assigned");
+    CreatableTopicResult made =
+        create(7, assigned(topic("assigned", -1, -1), 1, 0)).topics().find("assigned");
     var more = new CreatePartitionsRequestData().setTimeoutMs(TIMEOUT_MS);
     var one = new CreatePartitionsAssignment().setBrokerIds(List.of(1, 2));
-    more.topics().add(new CreatePartitionsTopic().setName("assigned").setCount(3).setAssignments(List.of(one)));
+    more.topics()
+        .add(
+            new CreatePartitionsTopic()
+                .setName("assigned")
+                .setCount(3)
+                .setAssignments(List.of(one)));
     cluster.ask(3, more, CreatePartitionsResponseData.class);
 
     assertThat(made.numPartitions()).isEqualTo(2);
@@ -169,13 +182,16 @@ class TopicsTest {
     String[] names = IntStream.range(0, 60).mapToObj(i -> "many-" + i).toArray(String[]::new);
     long atFirst = cluster.dataEntries();
 
-    var made = create(7, Stream.of(names).map(name -> topic(name, 1, 1)).toArray(CreatableTopic[]::new));
+    var made =
+        create(7, Stream.of(names).map(name -> topic(name, 1, 1)).toArray(CreatableTopic[]::new));
     long afterCreation = cluster.dataEntries();
     var deleted = delete(names);
 
     assertThat(made.topics()).extracting(CreatableTopicResult::name).containsExactly(names);
     assertThat(made.topics()).allMatch(each -> each.errorCode() == Errors.NONE.code());
-    assertThat(deleted.responses()).hasSize(names.length).allMatch(each -> each.errorCode() == Errors.NONE.code());
+    assertThat(deleted.responses())
+        .hasSize(names.length)
+        .allMatch(each -> each.errorCode() == Errors.NONE.code());
     assertThat(names).allMatch(name -> cluster.topic(name).isEmpty());
     assertThat(afterCreation - atFirst).isLessThan(names.length);
     assertThat(cluster.dataEntries() - afterCreation).isLessThan(names.length);
@@ -301,7 +317,8 @@ class TopicsTest {
                   new CreatePartitionsTopic().setName("growing").setCount(wanted),
                   new CreatePartitionsTopic().setName("never-there").setCount(wanted),
                   new CreatePartitionsTopic()
-                      .setName("taken-by-hand").setCount(3)
+                      .setName("taken-by-hand")
+                      .setCount(3)
                       .setAssignments(
                           List.of(new CreatePartitionsAssignment().setBrokerIds(List.of(1))))));
 
