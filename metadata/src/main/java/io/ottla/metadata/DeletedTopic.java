@@ -1,7 +1,7 @@
 package io.ottla.metadata;
 
 /**
- * What a cluster remembers of the last deleted topic of a name. Kafka's clients go on with what
+ * The last deleted topic of a name, as its cluster remembers it. Kafka's clients go on with what
  * they know of a name when another topic takes it. Immutable.
  *
  * @param firstGroup the data group of its partition 0

@@ -65,7 +65,7 @@ public final class AlterTopic {
     }
   }
 
-  /** What the topic is to become. */
+  /** The settings and partitions that the topic is to get. */
   private record Change(Cluster cluster, Topic topic, TopicConfig config, int partitions) {}
 
   /**

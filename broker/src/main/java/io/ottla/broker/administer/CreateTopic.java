@@ -56,7 +56,7 @@ public final class CreateTopic {
       Optional<CleanupPolicy> cleanupPolicy,
       OptionalInt maxRecordBytes) {}
 
-  /** What a request would make. */
+  /** The topic that a request would make. */
   public record Planned(int partitions, TopicConfig config) {}
 
   private record Plan(Cluster cluster, String name, int partitions, TopicConfig config) {}
