@@ -70,6 +70,11 @@ public record ClusterIdentity(
     return brokers.size();
   }
 
+  /** Returns the counter of an id. It is out of the range of counters for another cluster's id. */
+  public long counterOf(long id) {
+    return id - idOf(0);
+  }
+
   /** Returns the id for this counter. Counters start at 1. */
   long idOf(long counter) {
     return ((long) number << Integer.SIZE) + counter;

@@ -112,6 +112,7 @@ public final class ClusterMetadata implements ReplicatedState {
               view.restoring(abandon.topicId()).isPresent() ? view.withRestoring(List.of()) : view,
               new MetadataResult.RestoreAbandoned());
       case RestoreTopics restore -> restoreTopics(view, restore.topics());
+      case MetadataCommand.PutTopics put -> putTopics(view, put.topics());
       case SkipIds skip ->
           new Step(
               view.with(view.counters().atLeast(skip.consumers(), skip.producers())),
@@ -185,6 +186,15 @@ public final class ClusterMetadata implements ReplicatedState {
     }
     return new Step(
         after.with(view.counters().placed(partitions)), new MetadataResult.TopicsRestored());
+  }
+
+  private static Step putTopics(ClusterView view, List<Topic> topics) {
+    ClusterView after = view;
+    for (Topic topic : topics) {
+      Optional<Topic> other = after.topic(topic.name()).filter(old -> !old.id().equals(topic.id()));
+      after = other.map(after::without).orElse(after).with(topic);
+    }
+    return new Step(after, new MetadataResult.TopicsRestored());
   }
 
   private static Step alterTopic(ClusterView view, ClusterIdentity identity, AlterTopic command) {

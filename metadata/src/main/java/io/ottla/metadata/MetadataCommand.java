@@ -35,6 +35,7 @@ import java.util.UUID;
   @JsonSubTypes.Type(name = "begin_restore", value = MetadataCommand.BeginRestore.class),
   @JsonSubTypes.Type(name = "finish_restore", value = MetadataCommand.FinishRestore.class),
   @JsonSubTypes.Type(name = "abandon_restore", value = MetadataCommand.AbandonRestore.class),
+  @JsonSubTypes.Type(name = "put_topics", value = MetadataCommand.PutTopics.class),
   @JsonSubTypes.Type(name = "skip_ids", value = MetadataCommand.SkipIds.class)
 })
 public sealed interface MetadataCommand {
@@ -205,8 +206,21 @@ public sealed interface MetadataCommand {
   }
 
   /**
-   * Leaves out ids that another cluster may have given. Lower numbers than the present ones change
-   * nothing.
+   * Makes the topics fit the data groups after a recovery by hand. Each topic takes the place of
+   * the one that has its name. Its id must not belong to a topic of another name.
+   */
+  record PutTopics(List<Topic> topics) implements MetadataCommand {
+    public PutTopics {
+      topics = List.copyOf(topics);
+      if (topics.stream().anyMatch(Topic::internal)) {
+        throw new IllegalArgumentException("not only topics of users");
+      }
+    }
+  }
+
+  /**
+   * Leaves out ids that another cluster, or lost entries, may have given. Lower numbers than the
+   * present ones change nothing.
    *
    * @param consumers the number of consumer ids that count as given
    * @param producers the number of producer ids that count as given

@@ -86,7 +86,7 @@ public sealed interface MetadataResult {
   /** The restore is not open, and this command has made no topic visible. */
   record RestoreAbandoned() implements MetadataResult {}
 
-  /** All topics of a restore are visible. */
+  /** All topics of a restore or a recovery are visible. */
   record TopicsRestored() implements MetadataResult {}
 
   /** The ids count as given. */

@@ -208,6 +208,7 @@ class ClusterMetadataRandomTest {
           yield new MetadataResult.RestoreAbandoned();
         }
         case MetadataCommand.RestoreTopics restore -> restore(restore.topics());
+        case MetadataCommand.PutTopics _ -> throw new AssertionError("only a recovery sends it");
         case MetadataCommand.SkipIds skip -> {
           consumers = Math.max(consumers, skip.consumers());
           producers = Math.max(producers, skip.producers());

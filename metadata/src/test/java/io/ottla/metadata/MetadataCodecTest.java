@@ -36,6 +36,7 @@ class MetadataCodecTest {
         new MetadataCommand.RegisterProducer("web-1"),
         new MetadataCommand.ExpireProducers(List.of(12L, 1L << 40)),
         new MetadataCommand.RestoreTopics(List.of(TOPIC)),
+        new MetadataCommand.PutTopics(List.of(TOPIC)),
         new MetadataCommand.SkipIds(7, 9),
         new MetadataCommand.AllocateProducerIds(100),
         new MetadataCommand.BeginRestore(List.of()),
@@ -120,6 +121,11 @@ class MetadataCodecTest {
             "{\"kind\":\"expire_producers\",\"ids\":[12,1099511627776]}",
             """
             {"kind":"restore_topics","topics":[{"id":"00000000-0000-0001-0000-000000000002","name":"liked",\
+            "group_of_partition":[1,2,1],"config":{"retention_hours":0.25,"retention_bytes":1048576,"segment_bytes":4096,\
+            "compression":"zstd","cleanup_policy":"compact","max_record_bytes":1000},"created_at_ms":17}]}\
+            """,
+            """
+            {"kind":"put_topics","topics":[{"id":"00000000-0000-0001-0000-000000000002","name":"liked",\
             "group_of_partition":[1,2,1],"config":{"retention_hours":0.25,"retention_bytes":1048576,"segment_bytes":4096,\
             "compression":"zstd","cleanup_policy":"compact","max_record_bytes":1000},"created_at_ms":17}]}\
             """,

@@ -2,6 +2,7 @@ package io.ottla.broker.host;
 
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
+import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.append.Accumulator;
 import io.ottla.broker.append.AccumulatorLimits;
 import io.ottla.broker.identity.BrokerHomes;
@@ -67,6 +68,7 @@ public final class Cluster implements ServingCluster {
   private final BrokerPlaces places;
   private final List<ClusterDataGroup> dataGroups;
   private final MetadataGroup metadata;
+  private final MetadataRecovery recovery;
   private final ClusterNetwork network;
   private final PartitionWaiters waiters = new PartitionWaiters();
   private final PartitionHolds holds = new PartitionHolds();
@@ -121,6 +123,7 @@ public final class Cluster implements ServingCluster {
     boolean isSpread = context.nodes().isPresent();
     this.metadata =
         new MetadataGroup(network.group(0), ClusterView.empty(), isSpread, view -> changed());
+    this.recovery = new MetadataRecovery(this, metadata, homes);
     this.brokers = brokers(homes);
     this.places =
         new BrokerPlaces(
@@ -214,6 +217,7 @@ public final class Cluster implements ServingCluster {
     places.connect();
     lifeCycle.startAll();
     context.clientMemory().add(this);
+    recovery.start();
     upkeep.start();
     catalogWriter.start();
     brokerWatch.start();
@@ -243,7 +247,7 @@ public final class Cluster implements ServingCluster {
         && space.of(brokerId).level() != Level.BELOW_FLOOR;
   }
 
-  private void changed() {
+  void changed() {
     upkeep.reconciler().nudge();
     catalogWriter.nudge();
     waiters.wakeAll();
@@ -313,12 +317,12 @@ public final class Cluster implements ServingCluster {
 
   @Override
   public ClusterView view() {
-    return metadata.view();
+    return recovery.isPending() ? ClusterView.empty() : metadata.view();
   }
 
   @Override
   public boolean viewIsCurrent() {
-    return metadata.isCurrent();
+    return !recovery.isPending() && metadata.isCurrent();
   }
 
   @Override
@@ -381,7 +385,15 @@ public final class Cluster implements ServingCluster {
 
   @Override
   public Answer<MetadataResult> submit(MetadataCommand command, Duration timeout) {
+    if (recovery.isPending()) {
+      return Answer.refused(RefusalCode.NOT_READY, recovering());
+    }
     return context.clientMemory().submit(this, command, () -> metadata.submit(command, timeout));
+  }
+
+  private String recovering() {
+    return "cluster %s was recovered by hand, and is served once all its groups fit together"
+        .formatted(name());
   }
 
   @Override
@@ -404,7 +416,8 @@ public final class Cluster implements ServingCluster {
     if (metadata.leadership().isEmpty()) {
       reasons.add("cluster " + name() + ": the metadata group has no leader" + why);
     } else if (view().identity().isEmpty()) {
-      reasons.add("cluster " + name() + " is still being created");
+      reasons.add(
+          recovery.isPending() ? recovering() : "cluster " + name() + " is still being created");
     }
     for (ClusterDataGroup group : dataGroups) {
       group.reasonNotReady().ifPresent(r -> reasons.add("cluster " + name() + ": " + r + why));
@@ -439,6 +452,7 @@ public final class Cluster implements ServingCluster {
     if (lifeCycle.hasEnded()) {
       return;
     }
+    recovery.close();
     brokerWatch.close();
     catalogWriter.close();
     context.clientMemory().remove(this);

@@ -145,6 +145,7 @@ final class MetadataGroup {
           MetadataCommand.FinishRestore _,
           MetadataCommand.AbandonRestore _,
           MetadataCommand.RestoreTopics _,
+          MetadataCommand.PutTopics _,
           MetadataCommand.SkipIds _ ->
           true;
       case MetadataCommand.AlterTopic _,

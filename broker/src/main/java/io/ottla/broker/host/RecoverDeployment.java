@@ -113,6 +113,9 @@ public final class RecoverDeployment implements AutoCloseable {
         "What it holds counts from then on as all that this broker has acked; events that were"
             + " acked later, and are on no other broker that is whole, are given up.");
     if (execute) {
+      if (!isOneOfSeveral()) { // else the other nodes have the metadata
+        adoption.beginRecovery();
+      }
       adoption.adopt(brokerId, real);
       lines.add("Done.");
     } else {
@@ -134,6 +137,9 @@ public final class RecoverDeployment implements AutoCloseable {
     if (found.isEmpty()) {
       return noCluster(cluster);
     }
+    if (isOneOfSeveral()) {
+      return notAlone();
+    }
     if (group < 0 || group >= ClusterLayout.groups(found.get().identity()).size()) {
       return Answer.refused(RefusalCode.BROKER_FAILED, "there is no group " + group);
     }
@@ -153,6 +159,9 @@ public final class RecoverDeployment implements AutoCloseable {
     Optional<ClusterFile> found = find(cluster);
     if (found.isEmpty()) {
       return noCluster(cluster);
+    }
+    if (isOneOfSeveral()) {
+      return notAlone();
     }
     List<String> lines = new ArrayList<>();
     Optional<Integer> begun = GroupRecovery.begunGroup(storage(found.get()), found.get());
@@ -271,6 +280,21 @@ public final class RecoverDeployment implements AutoCloseable {
 
   private static String title(ClusterFile file, int group) {
     return "group " + group + " of cluster " + file.identity().name();
+  }
+
+  private boolean isOneOfSeveral() throws IOException {
+    return new NodeFiles(disk, dataDirectories.getFirst())
+        .read()
+        .filter(NodeFile::hasDeployment)
+        .isPresent();
+  }
+
+  /** The replicas of the other nodes would stay as they are, and differ from the recovered ones. */
+  private static Answer<List<String>> notAlone() {
+    return Answer.refused(
+        RefusalCode.BROKER_FAILED,
+        "these directories belong to one of several nodes, and a recovery cannot reach the others:"
+            + " if they are lost for good, --alone has to come first");
   }
 
   private static Answer<List<String>> noCluster(String cluster) {

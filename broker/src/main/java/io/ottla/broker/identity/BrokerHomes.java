@@ -61,6 +61,9 @@ public final class BrokerHomes {
 
   private ClusterFile current;
 
+  /** Whether the cluster has ended, so that its directories may be gone, or somebody else's. */
+  private boolean hasEnded;
+
   /**
    * The decisions that {@link #create} or {@link #open} made for all brokers together. Each is kept
    * until the broker's first start.
@@ -209,6 +212,41 @@ public final class BrokerHomes {
         current = current.withKafkaPort(before);
         throw e;
       }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Returns what is known of recoveries by hand that concerned the metadata. */
+  public ClusterFile.Recovered recovered() {
+    return current().lastRecovery();
+  }
+
+  /** Notes durably that the metadata fits the data groups again, unless the cluster has ended. */
+  public void endRecovery(long skippedTo) throws IOException {
+    lock.lock();
+    try {
+      if (hasEnded) {
+        return;
+      }
+      ClusterFile.Recovered before = current.lastRecovery();
+      current = current.with(new ClusterFile.Recovered(false, skippedTo));
+      try {
+        write(current.state(), current.brokers());
+      } catch (IOException e) {
+        current = current.with(before);
+        throw e;
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Says that the cluster has ended. A recovery that ends later writes nothing. */
+  public void end() {
+    lock.lock();
+    try {
+      hasEnded = true;
     } finally {
       lock.unlock();
     }

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 
@@ -20,6 +21,7 @@ import java.util.UUID;
  * @param brokers the home of each broker, with broker k as element k - 1
  * @param kafkaPort the first port for Kafka's clients, or one of the other choices of {@link
  *     KafkaPorts}; empty in an older build's file
+ * @param recovered the state of the last recovery by hand that concerned the metadata, if any
  */
 public record ClusterFile(
     int version,
@@ -27,7 +29,16 @@ public record ClusterFile(
     State state,
     ClusterIdentity identity,
     List<Home> brokers,
-    OptionalInt kafkaPort) {
+    OptionalInt kafkaPort,
+    Optional<Recovered> recovered) {
+  /**
+   * What is known of recoveries by hand in which the metadata may have gone back. It is kept here,
+   * since the next recovery may give up any entry of the metadata.
+   *
+   * @param isPending whether no start has ended the last one yet
+   * @param skippedTo the counter up to which ids were left out by the last one that has ended
+   */
+  public record Recovered(boolean isPending, long skippedTo) {}
 
   /** The stages of a cluster's life. */
   public enum State {
@@ -106,7 +117,13 @@ public record ClusterFile(
   record Version1(int version, State state, ClusterIdentity identity) {
     ClusterFile upgrade() {
       return new ClusterFile(
-          SealedJson.VERSION, 0, state, identity, newHomes(identity), OptionalInt.empty());
+          SealedJson.VERSION,
+          0,
+          state,
+          identity,
+          newHomes(identity),
+          OptionalInt.empty(),
+          Optional.empty());
     }
   }
 
@@ -118,7 +135,8 @@ public record ClusterFile(
         State.CREATING,
         identity,
         newHomes(identity),
-        OptionalInt.of(kafkaPort));
+        OptionalInt.of(kafkaPort),
+        Optional.empty());
   }
 
   /** Returns homes that are still to be found or made, with generation 0 and no data directory. */
@@ -131,11 +149,21 @@ public record ClusterFile(
   }
 
   ClusterFile next(State newState, List<Home> homes) {
-    return new ClusterFile(SealedJson.VERSION, revision + 1, newState, identity, homes, kafkaPort);
+    return new ClusterFile(
+        SealedJson.VERSION, revision + 1, newState, identity, homes, kafkaPort, recovered);
   }
 
   ClusterFile withKafkaPort(OptionalInt other) {
-    return new ClusterFile(version, revision, state, identity, brokers, other);
+    return new ClusterFile(version, revision, state, identity, brokers, other, recovered);
+  }
+
+  Recovered lastRecovery() {
+    return recovered.orElse(new Recovered(false, 0));
+  }
+
+  ClusterFile with(Recovered other) {
+    return new ClusterFile(
+        version, revision, state, identity, brokers, kafkaPort, Optional.of(other));
   }
 
   Home home(int brokerId) {

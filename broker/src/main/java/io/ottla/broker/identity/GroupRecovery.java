@@ -168,10 +168,14 @@ public final class GroupRecovery {
     for (Path each : owned(own().get(from))) {
       partitions.add(each.getFileName().toString());
     }
-    lines.add(
-        spec.number() == 0
-            ? "At most topics, their settings and their deletion are given up."
-            : "At most these partitions lose events: " + String.join(", ", partitions) + ".");
+    if (spec.number() == 0) {
+      lines.add("At most topics, their settings and their deletion are given up, and no event.");
+      lines.add(
+          "The next start shows the events of a topic that is given up as topic"
+              + " set-aside-<id>-<name>. Consumers and producers may have to register again.");
+    } else {
+      lines.add("At most these partitions lose events: " + String.join(", ", partitions) + ".");
+    }
     return lines;
   }
 
@@ -199,6 +203,9 @@ public final class GroupRecovery {
   }
 
   private RecoveryFile begin(int from) throws IOException {
+    if (spec.number() == 0) {
+      adoption.beginRecovery();
+    }
     for (int member : spec.memberBrokerIds()) {
       if (inspector.find(cluster, member) instanceof HomeFinding.Nothing) {
         adoption.makeAgain(member);

@@ -154,6 +154,16 @@ public final class HomeAdoption {
     write(current.home(id).started());
   }
 
+  /**
+   * Notes durably that the metadata is about to go back. The next start then makes it fit the data
+   * groups before it serves anything.
+   */
+  public void beginRecovery() throws IOException {
+    var pending = new ClusterFile.Recovered(true, current.lastRecovery().skippedTo());
+    current = current.with(pending).next(current.state(), current.brokers());
+    clusterFiles.write(current);
+  }
+
   /** Returns the cluster's current file. */
   ClusterFile current() {
     return current;

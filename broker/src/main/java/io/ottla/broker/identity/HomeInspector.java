@@ -57,7 +57,8 @@ final class HomeInspector {
         cluster.state(),
         cluster.identity(),
         cluster.brokers().stream().map(home -> home.movedTo(now)).toList(),
-        cluster.kafkaPort());
+        cluster.kafkaPort(),
+        cluster.recovered());
   }
 
   static Path place(Path dataDirectory, ClusterFile cluster, int id) {

@@ -35,6 +35,11 @@ public record WholeCluster(ClusterIdentity identity, Path directory, List<Path> 
       throw new IOException(
           "a recovery of cluster " + identity.name() + " is not finished: see ./ottla recover");
     }
+    if (file.lastRecovery().isPending()) {
+      throw new IOException(
+          "cluster %s was recovered by hand: start this server alone until it is ready"
+              .formatted(identity.name()));
+    }
     ClusterFile current = HomeInspector.moved(file, dataDirectories);
     HomeInspector inspector = new HomeInspector(disk, dataDirectories, groups);
     List<Path> brokers = new ArrayList<>();

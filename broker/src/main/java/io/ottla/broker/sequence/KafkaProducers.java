@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -122,6 +123,11 @@ public final class KafkaProducers {
   /** Returns whether the producer has appended here and is not forgotten. */
   public boolean knows(long producerId) {
     return producers.containsKey(producerId);
+  }
+
+  /** Returns the ids of the remembered producers. Any thread may call this. */
+  public Stream<Long> ids() {
+    return producers.keySet().stream();
   }
 
   /** Releases the memory of the partition, which is dropped. */

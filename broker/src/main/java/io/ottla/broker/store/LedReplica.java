@@ -4,8 +4,10 @@ import io.ottla.broker.sequence.ProducerClaim.ProducerKey;
 import io.ottla.broker.store.DataCommand.ForgetKafkaProducers;
 import io.ottla.broker.store.DataCommand.ShortenProducers;
 import io.ottla.groups.state.GroupView;
+import java.util.Collection;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.LongStream;
 
 /**
  * The replica that leads a data group, as the duties of a leader read it. These duties are the
@@ -15,6 +17,12 @@ import java.util.UUID;
 public interface LedReplica {
   /** Returns the configurations of all partitions that the replica has, as they are now. */
   Map<PartitionId, PartitionConfig> configs();
+
+  /** Returns a live view of the partitions, in no particular order. */
+  Collection<PartitionReplica> partitions();
+
+  /** Returns the ids of all HTTP and Kafka producers that partitions remember, some repeatedly. */
+  LongStream producerIds();
 
   /** Returns the reader of the replica's partitions. */
   PartitionReader reader();

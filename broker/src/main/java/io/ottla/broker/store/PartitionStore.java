@@ -41,6 +41,7 @@ import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -136,7 +137,7 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
         OtherReplicas.NONE);
   }
 
-  /** Returns a live view of the partitions, in no particular order. */
+  @Override
   public Collection<PartitionReplica> partitions() {
     return Collections.unmodifiableCollection(partitions.values());
   }
@@ -161,6 +162,11 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
   @Override
   public Map<Long, Long> producersLastUsedMs() {
     return producers.lastUsedMs();
+  }
+
+  @Override
+  public LongStream producerIds() {
+    return producers.ids();
   }
 
   @Override

@@ -13,14 +13,16 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The rules by which a store appends a batch with a claim, from what its partitions remember of
  * producers. The answers depend only on the entries so far, so all replicas give the same ones.
  *
- * <p>Only the group's apply thread uses an instance, except for {@link #lastUsedMs} and {@link
- * #wouldForget}, which any thread may call.
+ * <p>Only the group's apply thread uses an instance, except for {@link #ids}, {@link #lastUsedMs}
+ * and {@link #wouldForget}, which any thread may call.
  */
 final class StoreProducers {
   private final Collection<PartitionReplica> partitions;
@@ -124,6 +126,14 @@ final class StoreProducers {
   boolean wouldForget(ForgetKafkaProducers forget) {
     return partitions.stream()
         .anyMatch(replica -> replica.kafkaProducers().hasIdle(forget.idleBeforeMs()));
+  }
+
+  /** Returns the ids of all remembered producers. */
+  LongStream ids() {
+    return Stream.concat(
+            lastUsedMs().keySet().stream(),
+            partitions.stream().flatMap(replica -> replica.kafkaProducers().ids()))
+        .mapToLong(Long::longValue);
   }
 
   /** Returns the time at which each remembered HTTP producer last sent something, by its id. */
