@@ -16,13 +16,19 @@ class ConsumeCommandTest {
   private static final String MEMBER =
       "GET /events?cluster=c1&topic=liked&max_events=100000&max_bytes=1048576&wait_ms=1000";
 
+  private static final String LED = Shell.TOPIC.replace("\"leader\":null", "\"leader\":2");
+
+  /** The same topic, while partition 1 has no leader and its end seems to be 6. */
+  private static final String LEADERLESS =
+      Shell.TOPIC.replace("liked", "moved").replace("\"end_offset\":7", "\"end_offset\":6");
+
   @AutoClose private Shell shell;
 
   /** Partition 0 has the offsets 0 and 1, partition 1 has 5 and 6. */
   @BeforeEach
   void start() throws IOException {
     shell = new Shell();
-    shell.server.answer("GET /topic/liked", 200, Shell.TOPIC);
+    shell.server.answer("GET /topic/liked", 200, LED);
   }
 
   private static String line(int partition, long offset, long timestamp, String value) {
@@ -232,6 +238,28 @@ class ConsumeCommandTest {
   }
 
   @Test
+  void anEndThatNoLeaderHasToldIsAskedForAgain() {
+    String query = QUERY.replace("liked", "moved");
+    shell.server.answer("GET /topic/moved", 200, LEADERLESS);
+    shell.server.answer("GET /topic/moved?cluster=c1", 200, LEADERLESS);
+    shell.server.answer("GET /topic/moved?cluster=c1", 200, LED.replace("liked", "moved"));
+    has(query + "&partition=1&offset=5", 6, line(1, 5, 1, "5"));
+    has(query + "&partition=1&offset=6", 7, line(1, 6, 2, "6"));
+
+    assertThat(shell.run("consume", "moved", "-p1").out()).isEqualTo("5\n6\n");
+  }
+
+  @Test
+  void aTimeThatNoLeaderHasLookedUpIsAskedForAgain() {
+    String at = "GET /events?cluster=c1&topic=liked&max_events=1&max_bytes=1&wait_ms=0&partition=1&from=25";
+    shell.server.answer(at, 200, "{\"events\":[],\"next_offset\":5,\"leader\":false}");
+    has(at, 7, line(1, 6, 30, "6"));
+    has(QUERY + "&partition=1&offset=5", 7, line(1, 5, 20, "5"), line(1, 6, 30, "6"));
+
+    assertThat(shell.run("consume", "liked", "-p1", "--until", "@25").out()).isEqualTo("5\n");
+  }
+
+  @Test
   void aStartThatRetentionRemovedIsAskedForAgainByItsOffset() {
     String atTime = QUERY.replace("wait_ms=1000", "wait_ms=0") + "&partition=0&from=1767225600000";
     shell.server.answer(atTime, 410, "{\"code\":\"offset_out_of_range\",\"start_offset\":1}");
@@ -282,6 +310,7 @@ class ConsumeCommandTest {
 
   @Test
   void aMemberCommitsWhatItPrintedBeforeItPollsAgainAndLeaves() {
+    standsAt(7);
     member(MEMBER + "&group=g&from=latest&auto_commit=false", "c1", line(0, 0, 1, "1"));
     member(MEMBER + "&consumer_id=9&cursor=c1&auto_commit=false", "c2");
     shell.server.answer("POST /offset", 200, "{\"group\":\"g\",\"committed\":[]}");
@@ -296,6 +325,7 @@ class ConsumeCommandTest {
             MEMBER + "&group=g&from=latest&auto_commit=false",
             "POST /offset",
             MEMBER + "&consumer_id=9&cursor=c1&auto_commit=false",
+            "GET /group/g?cluster=c1",
             "DELETE /consumer/9");
     assertThat(shell.server.received().get(2).body())
         .isEqualTo(
@@ -328,6 +358,7 @@ class ConsumeCommandTest {
         line(0, 0, 1, "1"),
         line(1, 5, 1, "2"));
     member(MEMBER + "&consumer_id=9&cursor=c1&auto_commit=false", "c2");
+    standsAt(7);
     String refused = "{\"code\":\"not_assigned\",\"detail\":\"not yours\"}";
     shell.server.answer("POST /offset", 409, refused);
     shell.server.answer("POST /offset", 200, "{\"group\":\"g\",\"committed\":[]}");
@@ -345,16 +376,35 @@ class ConsumeCommandTest {
     member(MEMBER + "&group=g&from=earliest&auto_commit=false", "c1", line(0, 2, 1, "\"late\""));
     member(MEMBER + "&consumer_id=9&cursor=c1&auto_commit=false", "c2", line(1, 6, 1, "6"));
     member(MEMBER + "&consumer_id=9&cursor=c2&auto_commit=false", "c3", line(0, 3, 1, "\"late\""));
+    standsAt(6);
+    standsAt(7);
+    shell.server.answer("POST /offset", 200, "{\"group\":\"g\",\"committed\":[]}");
+    shell.server.answer("DELETE /consumer/9", 204, "");
+
+    assertThat(shell.run("consume", "liked", "-g", "g")).isEqualTo(new Ended(0, "6\n", ""));
+  }
+
+  /** The server gives a member nothing of a partition while it has no leader. */
+  @Test
+  void anEmptyAnswerDoesNotEndAMemberThatIsBeforeAnEnd() {
+    member(MEMBER + "&group=g&from=earliest&auto_commit=false", "c1");
+    member(MEMBER + "&consumer_id=9&cursor=c1&auto_commit=false", "c2", line(1, 6, 1, "6"));
+    member(MEMBER + "&consumer_id=9&cursor=c2&auto_commit=false", "c3");
+    standsAt(6);
+    standsAt(7);
+    shell.server.answer("POST /offset", 200, "{\"group\":\"g\",\"committed\":[]}");
+    shell.server.answer("DELETE /consumer/9", 204, "");
+
+    assertThat(shell.run("consume", "liked", "-g", "g")).isEqualTo(new Ended(0, "6\n", ""));
+  }
+
+  /** Has the next description of the group show this position in partition 1. */
+  private void standsAt(int position) {
     String group =
         "{\"group\":\"g\",\"cluster\":\"c1\",\"state\":\"stable\",\"generation\":1,\"members\":[],"
             + "\"partitions\":[{\"topic\":\"liked\",\"partition\":0,\"owner\":9,\"position\":3},"
             + "{\"topic\":\"liked\",\"partition\":1,\"owner\":9,\"position\":%d}],"
             + "\"lag\":0,\"offsets_topic\":\"o\",\"offsets_partition\":0}";
-    shell.server.answer("GET /group/g?cluster=c1", 200, group.replace("%d", "6"));
-    shell.server.answer("GET /group/g?cluster=c1", 200, group.replace("%d", "7"));
-    shell.server.answer("POST /offset", 200, "{\"group\":\"g\",\"committed\":[]}");
-    shell.server.answer("DELETE /consumer/9", 204, "");
-
-    assertThat(shell.run("consume", "liked", "-g", "g")).isEqualTo(new Ended(0, "6\n", ""));
+    shell.server.answer("GET /group/g?cluster=c1", 200, group.replace("%d", Integer.toString(position)));
   }
 }

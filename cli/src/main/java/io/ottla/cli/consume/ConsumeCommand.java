@@ -7,6 +7,7 @@ import io.ottla.cli.terminal.Escapes;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Names;
 import io.ottla.cli.terminal.ServerCommand;
+import io.ottla.client.OttlaException;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.PartitionDescription;
 import io.ottla.client.admin.TopicDescription;
@@ -198,8 +199,36 @@ public final class ConsumeCommand extends ServerCommand {
       Thread reporter = lag ? Lag.report(console(), behind(context, printer, ends)) : null;
       read.follow(sources);
       end(reporter);
+    } else if (!printer.isDone() && !areLed(partitions)) {
+      printer.flush();
+      Map<Integer, Long> trueEnds = ends(context, awaitLeaders(context));
+      read.printExisting(
+          sources.stream()
+              .map(one -> new TopicRead.Source(one.partition(), one.events(), trueEnds.get(one.partition())))
+              .toList());
     }
     return ExitCode.OK;
+  }
+
+  /** Only a leader knows a partition's end. Other replicas may lack its newest events. */
+  private static boolean areLed(List<PartitionDescription> partitions) {
+    return partitions.stream().allMatch(one -> one.leader() != null);
+  }
+
+  /** Returns the partitions that are read, as soon as all of them have leaders. */
+  private List<PartitionDescription> awaitLeaders(ReadContext context) throws InterruptedException {
+    return context
+        .patience()
+        .ask(
+            () -> {
+              List<PartitionDescription> now =
+                  partitions(context.admin().describeTopic(context.topic().cluster(), topic));
+              if (!areLed(now)) {
+                throw OttlaException.noAnswer(
+                    "no_leader", "A partition has no leader, so its newest events may be missing.", null);
+              }
+              return now;
+            });
   }
 
   /**
@@ -224,13 +253,13 @@ public final class ConsumeCommand extends ServerCommand {
    * Returns the offset at which reading stops, by partition, exclusive. It is never past the
    * partition's present end.
    */
-  private Map<Integer, Long> ends(ReadContext context, List<PartitionDescription> partitions) {
+  private Map<Integer, Long> ends(ReadContext context, List<PartitionDescription> partitions) throws InterruptedException {
     TimeLookup times = new TimeLookup(context.reader(), context.topic());
     Map<Integer, Long> ends = new TreeMap<>();
     for (PartitionDescription one : partitions) {
       long offset =
           end instanceof Place.At(long timestampMs)
-              ? times.offsetAt(one.partition(), timestampMs)
+              ? context.patience().ask(() -> times.offsetAt(one.partition(), timestampMs))
               : end.in(one);
       ends.put(one.partition(), Math.min(offset, one.endOffset()));
     }
@@ -277,7 +306,8 @@ public final class ConsumeCommand extends ServerCommand {
           case Place.At(long timestampMs) -> Long.toString(timestampMs);
           default -> "earliest";
         };
-    Map<Integer, Long> ends = follow ? null : ends(context, context.topic().partitions());
+    List<PartitionDescription> all = context.topic().partitions();
+    Map<Integer, Long> ends = follow ? null : ends(context, areLed(all) ? all : awaitLeaders(context));
     Thread reporter = lag ? Lag.report(console(), behindInGroup(name, context)) : null;
     CountDownLatch ended = new CountDownLatch(1);
     Thread atSignal = Thread.ofPlatform().unstarted(() -> stop(read, ended));

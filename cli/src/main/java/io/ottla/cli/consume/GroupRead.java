@@ -1,5 +1,6 @@
 package io.ottla.cli.consume;
 
+import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Console;
 import io.ottla.client.OttlaException;
 import io.ottla.client.TopicPartition;
@@ -28,6 +29,7 @@ final class GroupRead {
   private final Console console;
   private final Map<TopicPartition, Long> printed = new LinkedHashMap<>();
   private boolean allCommitted = true;
+  private int emptyAnswers;
   private @Nullable JsonEvents last;
   private volatile boolean stopped;
 
@@ -64,6 +66,7 @@ final class GroupRead {
           break;
         }
         last = patience.ask(() -> reader.poll(request, last()));
+        emptyAnswers = last.events().isEmpty() ? emptyAnswers + 1 : 0;
       }
     } finally {
       commit();
@@ -103,19 +106,24 @@ final class GroupRead {
 
   /**
    * Returns whether one of this member's partitions has not reached its end yet. The last answer
-   * may have held only events past the ends of other partitions. Always false after an empty
-   * answer.
+   * may have held only events past the ends of other partitions. It has no events of a partition
+   * without a leader, either.
    */
-  private boolean isBeforeAnEnd(String group, Map<Integer, Long> ends) {
-    return !last().events().isEmpty()
-        && admin.describeGroup(request.cluster(), group).partitions().stream()
+  private boolean isBeforeAnEnd(String group, Map<Integer, Long> ends) throws InterruptedException {
+    boolean isBefore =
+        patience.ask(() -> admin.describeGroup(request.cluster(), group)).partitions().stream()
             .filter(one -> one.topic().equals(request.topic()))
             .filter(one -> Objects.equals(one.owner(), last().consumerId()))
             .anyMatch(one -> isBefore(one, ends.getOrDefault(one.partition(), 0L)));
+    if (isBefore && emptyAnswers > PartitionSource.EMPTY_ANSWERS) {
+      throw CommandFailure.failed("a partition has more events but gives none; it may have no leader");
+    }
+    return isBefore;
   }
 
+  /** A partition gets no position while it has no leader. Without a lag, it has nothing to give. */
   private static boolean isBefore(PartitionProgress one, long end) {
-    return one.position() != null && one.position() < end;
+    return Objects.requireNonNullElse(one.position(), 0L) < end && !Objects.equals(one.lag(), 0L);
   }
 
   private void commit() throws InterruptedException {

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * One owner at a time.
  */
 final class PartitionSource {
-  private static final int EMPTY_ANSWERS = 30;
+  /** The most answers in a row without the events that should be there. */
+  static final int EMPTY_ANSWERS = 30;
 
   private final OttlaJsonReader reader;
   private final int partition;

@@ -4,12 +4,14 @@ import io.ottla.client.OttlaException;
 import io.ottla.client.TopicPartition;
 import io.ottla.client.wire.Fields;
 import io.ottla.client.wire.Request;
+import io.ottla.client.wire.Response;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.ToLongFunction;
 
 /**
  * Looks up the offsets of partitions: at the beginning, at the end, or at a time. One owner at a
@@ -26,31 +28,36 @@ final class PartitionOffsets {
 
   /** Returns the offset of the first record that exists, by partition. */
   Map<TopicPartition, Long> beginning(Collection<TopicPartition> partitions) {
-    return ofTopics(partitions, "start_offset");
+    return ofTopics(partitions, one -> one.number("start_offset"));
   }
 
   /** Returns the offset that the next record will get, by partition. */
   Map<TopicPartition, Long> end(Collection<TopicPartition> partitions) {
-    return ofTopics(partitions, "end_offset");
+    return ofTopics(
+        partitions,
+        one -> {
+          one.requireLeader();
+          return one.number("end_offset");
+        });
   }
 
-  private Map<TopicPartition, Long> ofTopics(Collection<TopicPartition> partitions, String field) {
+  private Map<TopicPartition, Long> ofTopics(Collection<TopicPartition> partitions, ToLongFunction<Fields> offset) {
     Set<String> topics = new LinkedHashSet<>();
     partitions.forEach(partition -> topics.add(partition.topic()));
-    Map<TopicPartition, Long> all = new LinkedHashMap<>();
+    Map<TopicPartition, Fields> all = new LinkedHashMap<>();
     for (String topic : topics) {
       for (Fields one : describe(topic)) {
-        all.put(new TopicPartition(topic, one.integer("partition")), one.number(field));
+        all.put(new TopicPartition(topic, one.integer("partition")), one);
       }
     }
     Map<TopicPartition, Long> offsets = new LinkedHashMap<>();
     for (TopicPartition partition : partitions) {
-      Long offset = all.get(partition);
-      if (offset == null) {
+      Fields described = all.get(partition);
+      if (described == null) {
         throw OttlaException.of(
             "partition_out_of_range", "There is no partition " + partition + ".");
       }
-      offsets.put(partition, offset);
+      offsets.put(partition, offset.applyAsLong(described));
     }
     return offsets;
   }
@@ -109,6 +116,11 @@ final class PartitionOffsets {
             .query("from", from)
             .query("max_events", 1)
             .query("max_bytes", 1); // at least one event is given all the same
-    return PollAnswer.ofPartition(calls.send(request).body());
+    Response response = calls.send(request);
+    PollAnswer answer = PollAnswer.ofPartition(response.body());
+    if (answer.records().isEmpty()) {
+      Fields.of(response).requireLeader();
+    }
+    return answer;
   }
 }

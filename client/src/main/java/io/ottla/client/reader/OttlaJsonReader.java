@@ -3,14 +3,16 @@ package io.ottla.client.reader;
 import io.ottla.client.ServerAddress;
 import io.ottla.client.consumer.OttlaConsumer;
 import io.ottla.client.consumer.OttlaReader;
+import io.ottla.client.wire.Fields;
 import io.ottla.client.wire.Request;
+import io.ottla.client.wire.Response;
 import io.ottla.client.wire.Transport;
 import java.time.Duration;
 
 /**
  * Reads events as the JSON that the server writes, for tools that pass the text on. {@link
  * OttlaConsumer} and {@link OttlaReader} are for programs that use the events. Every call is one
- * request; a failed request is not repeated. Thread-safe.
+ * request; a failed request is not repeated. An answer without events that no leader has given counts as the failure {@code no_leader}, which may pass. Thread-safe.
  */
 public final class OttlaJsonReader implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -113,7 +115,12 @@ public final class OttlaJsonReader implements AutoCloseable {
   }
 
   private JsonEvents fetch(ReadRequest request, Request events) {
-    return JsonEvents.of(transport.send(events.timeout(TIMEOUT.plus(request.maxWait()))).orThrow());
+    Response response = transport.send(events.timeout(TIMEOUT.plus(request.maxWait()))).orThrow();
+    JsonEvents answer = JsonEvents.of(response);
+    if (answer.events().isEmpty()) {
+      Fields.of(response).requireLeader();
+    }
+    return answer;
   }
 
   @Override

@@ -129,4 +129,15 @@ public record Fields(Map<String, Object> members) {
     return OttlaException.noAnswer(
         "bad_answer", "The answer's \"" + name + "\" is missing or of another type.", null);
   }
+
+  /**
+   * Throws a failure that may pass if these members of a partition or of a read say that no leader
+   * was asked. The partition may then have more events than they show.
+   */
+  public void requireLeader() {
+    Object leader = members.getOrDefault("leader", true);
+    if (leader == null || leader.equals(false)) {
+      throw OttlaException.noAnswer("no_leader", "A partition has no leader, so its newest events may be missing.", null);
+    }
+  }
 }

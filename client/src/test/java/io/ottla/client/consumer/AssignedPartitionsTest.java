@@ -230,4 +230,16 @@ class AssignedPartitionsTest {
         .isInstanceOfSatisfying(
             OttlaException.class, e -> assertThat(e.code()).isEqualTo("partition_out_of_range"));
   }
+
+  @Test
+  void endsAndTimesAreTakenOnlyFromALeader() {
+    topic.append(0, 5);
+    topic.answerWithoutLeader(1);
+    open(config(), 0);
+
+    assertThat(consumer.endOffsets(List.of(partition(0)))).containsValue(5L);
+    topic.answerWithoutLeader(1);
+    assertThat(consumer.offsetsForTimes(Map.of(partition(0), 3L)))
+        .containsValue(new OffsetAndTimestamp(3, 3));
+  }
 }

@@ -17,6 +17,7 @@ public final class FakePartitions {
   private final Map<Integer, Integer> starts = new TreeMap<>();
   private final Map<Integer, Integer> ends = new TreeMap<>();
   private String topicId = "first";
+  private int leaderless;
 
   public FakePartitions(InMemoryServer server, int partitions) {
     for (int partition = 0; partition < partitions; partition++) {
@@ -50,19 +51,35 @@ public final class FakePartitions {
     notifyAll();
   }
 
+  /** The next answers about partition 0 come from a replica that has no events yet. */
+  public synchronized void answerWithoutLeader(int answers) {
+    leaderless = answers;
+  }
+
   private synchronized Reply describe() {
+    if (leaderless > 0) {
+      leaderless--;
+      Map<String, Object> stale = new LinkedHashMap<>(Map.of("partition", 0, "start_offset", 0, "end_offset", 0));
+      stale.put("leader", null);
+      return Reply.of(200, Map.of("name", "t", "cluster", "c1", "partitions", List.of(stale)));
+    }
     List<Object> partitions = new ArrayList<>();
     ends.forEach(
         (partition, end) ->
             partitions.add(
                 Map.of(
                     "partition", partition,
+                    "leader", 1,
                     "start_offset", starts.get(partition),
                     "end_offset", end)));
     return Reply.of(200, Map.of("name", "t", "cluster", "c1", "partitions", partitions));
   }
 
   public synchronized Reply read(Received request) throws InterruptedException {
+    if (leaderless > 0) {
+      leaderless--;
+      return Reply.of(200, Map.of("events", List.of(), "next_offset", 0, "leader", false));
+    }
     Map<String, String> query = FakeTopic.query(request);
     int partition = Integer.parseInt(query.get("partition"));
     int offset =
