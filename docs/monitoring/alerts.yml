@@ -173,6 +173,15 @@ groups:
           summary: Group {{ $labels.group }} is {{ $value }} events behind in topic {{ $labels.topic }}, and falls further behind.
           description: Look whether its consumers run and commit (GET /group/{{ $labels.group }}). Add members, up to the number of partitions.
 
+      - alert: OttlaConsumerGroupIsLate
+        expr: ottla_consumer_group_lag_seconds > 900
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Group {{ $labels.group }} has not committed events of topic {{ $labels.topic }} that are {{ $value | humanizeDuration }} old.
+          description: Look whether its consumers run and commit (GET /group/{{ $labels.group }}). Delete the group if nobody uses it any more.
+
       - alert: OttlaFewFileDescriptors
         expr: process_open_fds{job="ottla"} / process_max_fds{job="ottla"} > 0.9
         for: 5m

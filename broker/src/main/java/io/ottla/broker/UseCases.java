@@ -38,6 +38,7 @@ import io.ottla.broker.membership.TopicPatterns;
 import io.ottla.broker.node.Nodes;
 import io.ottla.broker.observe.ActivityRecorder;
 import io.ottla.broker.observe.DescribeHistory;
+import io.ottla.broker.observe.LagTimes;
 import io.ottla.broker.observe.ObserveDeployment;
 import io.ottla.broker.observe.SummarizeTopics;
 import io.ottla.broker.offset.CommitOffsets;
@@ -131,6 +132,7 @@ public record UseCases(
             coordinators,
             batches,
             activity,
+            LagTimes.start(deployment),
             new BackupCluster(deployment),
             new RestoreBackup(deployment, coordinators),
             produce,
@@ -167,6 +169,7 @@ public record UseCases(
       GroupCoordinators coordinators,
       BatchReader batches,
       ActivityRecorder activity,
+      LagTimes lagTimes,
       BackupCluster backup,
       RestoreBackup restore,
       ProduceEvents produce,
@@ -233,13 +236,14 @@ public record UseCases(
           new DescribeNodes(deployment),
           new ReplaceNode(deployment),
           new Readiness(deployment),
-          new ObserveDeployment(deployment));
+          new ObserveDeployment(deployment, lagTimes));
     }
   }
 
   @Override
   public void close() {
     foundation.activity().close();
+    foundation.lagTimes().close();
     foundation.coordinators().close();
   }
 }

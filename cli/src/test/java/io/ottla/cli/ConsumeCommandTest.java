@@ -251,7 +251,8 @@ class ConsumeCommandTest {
 
   @Test
   void aTimeThatNoLeaderHasLookedUpIsAskedForAgain() {
-    String at = "GET /events?cluster=c1&topic=liked&max_events=1&max_bytes=1&wait_ms=0&partition=1&from=25";
+    String at =
+        "GET /events?cluster=c1&topic=liked&max_events=1&max_bytes=1&wait_ms=0&partition=1&from=25";
     shell.server.answer(at, 200, "{\"events\":[],\"next_offset\":5,\"leader\":false}");
     has(at, 7, line(1, 6, 30, "6"));
     has(QUERY + "&partition=1&offset=5", 7, line(1, 5, 20, "5"), line(1, 6, 30, "6"));
@@ -405,6 +406,7 @@ class ConsumeCommandTest {
             + "\"partitions\":[{\"topic\":\"liked\",\"partition\":0,\"owner\":9,\"position\":3},"
             + "{\"topic\":\"liked\",\"partition\":1,\"owner\":9,\"position\":%d}],"
             + "\"lag\":0,\"offsets_topic\":\"o\",\"offsets_partition\":0}";
-    shell.server.answer("GET /group/g?cluster=c1", 200, group.replace("%d", Integer.toString(position)));
+    shell.server.answer(
+        "GET /group/g?cluster=c1", 200, group.replace("%d", Integer.toString(position)));
   }
 }

@@ -70,17 +70,24 @@ public final class LogTimes {
   }
 
   /**
-   * Returns about the time of the first record, without reading records; empty if there is none.
+   * Returns the time at which the first batch from an offset on begins, without reading records;
+   * empty if there is none. If that batch does not tell, the time is that of its segment's first
+   * append.
    */
-  public OptionalLong firstTimestampMs() throws IOException {
+  public OptionalLong firstTimestampMs(long fromOffset) throws IOException {
     return firstOffset(
         Long.MIN_VALUE,
         (segment, start) -> {
+          if (segment.segment().nextOffset() <= fromOffset) {
+            return Optional.empty();
+          }
+          long appendedMs = segment.segment().summary().firstAppendTimeMs();
           try {
-            OptionalLong near = segment.timestampNear(start);
-            return near.isPresent() ? Optional.of(near.getAsLong()) : Optional.empty();
+            return segment.timestampNear(Math.max(start, fromOffset)).stream()
+                .mapToObj(timeMs -> timeMs < 0 ? appendedMs : timeMs)
+                .findAny();
           } catch (CorruptBatchException e) {
-            return Optional.of(segment.segment().summary().firstAppendTimeMs());
+            return Optional.of(appendedMs);
           }
         });
   }

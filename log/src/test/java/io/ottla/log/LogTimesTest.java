@@ -46,15 +46,17 @@ class LogTimesTest {
   @Test
   void theFirstTimeIsThatOfTheFirstRecordThatIsLeft() throws IOException {
     try (PartitionLog log = create()) {
-      assertThat(log.times().firstTimestampMs()).isEmpty();
+      assertThat(log.times().firstTimestampMs(0)).isEmpty();
       for (int i = 0; i < 100; i++) {
         log.append(evenBatch(1_000 + i, 1), 1, 1);
       }
-      assertThat(log.times().firstTimestampMs()).hasValue(1_000);
+      assertThat(log.times().firstTimestampMs(0)).hasValue(1_000);
+      assertThat(log.times().firstTimestampMs(77)).hasValue(1_077);
+      assertThat(log.times().firstTimestampMs(1_000_000)).isEmpty();
 
       log.trimFront(77);
 
-      assertThat(log.times().firstTimestampMs()).hasValue(1_077);
+      assertThat(log.times().firstTimestampMs(0)).hasValue(1_077);
       assertThat(log.times().offsetNear(0)).hasValue(77);
       assertThat(log.times().offsetNear(1_078)).hasValue(78);
       assertThat(log.times().offsetNear(1_100)).isEmpty();
@@ -78,7 +80,7 @@ class LogTimesTest {
       assertThat(log.times().offsetNear(1_001).orElseThrow())
           .isBetween(0L, log.segments().get(1).baseOffset());
       assertThat(log.times().offsetNear(1_099)).hasValue(99);
-      assertThat(log.times().firstTimestampMs()).isPresent();
+      assertThat(log.times().firstTimestampMs(0)).isPresent();
     }
   }
 

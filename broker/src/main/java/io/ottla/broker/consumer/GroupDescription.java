@@ -19,6 +19,14 @@ public record GroupDescription(
     long lag,
     int offsetsPartition) {
 
+  /** Returns the longest lag of its partitions as a time; empty if one is not known. */
+  public OptionalLong lagMs() {
+    List<OptionalLong> all = partitions.stream().map(one -> one.progress().lagMs()).toList();
+    return all.contains(OptionalLong.empty())
+        ? OptionalLong.empty()
+        : OptionalLong.of(all.stream().mapToLong(OptionalLong::getAsLong).max().orElse(0));
+  }
+
   /**
    * The entry of a group in a list of groups.
    *

@@ -110,7 +110,7 @@ public final class DescribeVolume {
 
   private static OptionalLong firstTimestampMs(Source source, Topic topic) {
     try {
-      return source.reader.firstTimestampMs(topic.id(), source.partition);
+      return source.reader.firstTimestampMs(topic.id(), source.partition, 0);
     } catch (IOException e) {
       return OptionalLong.empty(); // the replica stops: counting will fail and be tried again
     }

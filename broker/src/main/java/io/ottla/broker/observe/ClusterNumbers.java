@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
@@ -78,6 +79,10 @@ public record ClusterNumbers(
    */
   public record OfTopic(UUID id, String name, int partitions, long diskBytes) {}
 
-  /** The number of events of a topic that a consumer group has not committed. */
-  public record Lag(String group, String topic, long events) {}
+  /**
+   * The events of a topic that a consumer group has not committed.
+   *
+   * @param ageMs the age of the oldest one when it was last measured; empty if it is not known
+   */
+  public record Lag(String group, String topic, long events, OptionalLong ageMs) {}
 }

@@ -28,6 +28,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 
 /** Reads the numbers of all clusters of a deployment. Thread-safe, and never blocks. */
@@ -35,9 +36,11 @@ public final class ObserveDeployment {
   private static final int METADATA_GROUP = 0;
 
   private final Deployment deployment;
+  private final LagTimes lagTimes;
 
   /** Creates a reader of this deployment's numbers. */
-  public ObserveDeployment(Deployment deployment) {
+  public ObserveDeployment(Deployment deployment, LagTimes lagTimes) {
+    this.lagTimes = lagTimes;
     this.deployment = deployment;
   }
 
@@ -61,10 +64,10 @@ public final class ObserveDeployment {
 
   /** Returns the numbers of all clusters that are served. */
   public List<ClusterNumbers> clusters() {
-    return deployment.all().stream().map(ObserveDeployment::numbers).toList();
+    return deployment.all().stream().map(this::numbers).toList();
   }
 
-  private static ClusterNumbers numbers(Cluster cluster) {
+  private ClusterNumbers numbers(Cluster cluster) {
     List<OfGroup> groups = new ArrayList<>();
     List<OfReplica> replicas = new ArrayList<>();
     groups.add(
@@ -146,7 +149,7 @@ public final class ObserveDeployment {
    * Returns the lags of all groups whose coordinator has a leader, by group and topic. Consumers
    * without a group are left out. So are topics of which a partition cannot be asked now.
    */
-  private static List<Lag> lags(Cluster cluster) {
+  private List<Lag> lags(Cluster cluster) {
     GroupLags known = new GroupLags(cluster);
     List<Lag> lags = new ArrayList<>();
     for (Group group : NamedGroups.of(cluster)) {
@@ -154,9 +157,14 @@ public final class ObserveDeployment {
           .of(group)
           .forEach(
               (topic, events) ->
-                  events.ifPresent(count -> lags.add(new Lag(group.name(), topic, count))));
+                  events.ifPresent(count -> lags.add(lag(cluster, group.name(), topic, count))));
     }
     return lags;
+  }
+
+  private Lag lag(Cluster cluster, String group, String topic, long events) {
+    OptionalLong ageMs = events == 0 ? OptionalLong.of(0) : lagTimes.lagMs(cluster, group, topic);
+    return new Lag(group, topic, events, ageMs);
   }
 
   private static List<OfTopic> topics(Cluster cluster) {

@@ -17,12 +17,14 @@ import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.serve.Permit;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
+import io.ottla.broker.store.PartitionReader;
 import io.ottla.broker.store.PartitionReader.Extent;
 import io.ottla.groups.decision.LogBounds;
 import io.ottla.groups.state.CommittedOffset;
 import io.ottla.groups.state.Group;
 import io.ottla.groups.state.TopicPartition;
 import io.ottla.metadata.Topic;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -166,7 +168,8 @@ public final class DescribeOffsets {
           committed
               .map(c -> OptionalLong.of(bounds.stillIs(partition, c)))
               .orElse(OptionalLong.empty());
-      progress.add(progress(topic.get(), partition, extent.get(), entry.getValue(), offset));
+      progress.add(
+          progress(cluster, topic.get(), partition, extent.get(), entry.getValue(), offset));
     }
     progress.sort(
         Comparator.comparing(PartitionProgress::topic)
@@ -175,6 +178,7 @@ public final class DescribeOffsets {
   }
 
   private static PartitionProgress progress(
+      ServingCluster cluster,
       Topic topic,
       TopicPartition partition,
       Extent extent,
@@ -187,7 +191,27 @@ public final class DescribeOffsets {
         position,
         committed,
         extent.endOffset(),
-        Math.max(0, extent.endOffset() - doneUpTo));
+        Math.max(0, extent.endOffset() - doneUpTo),
+        doneUpTo < extent.endOffset() ? ageMs(cluster, partition, doneUpTo) : OptionalLong.of(0));
+  }
+
+  /** Returns about the age of the first event from an offset on; empty if it cannot be read. */
+  private static OptionalLong ageMs(ServingCluster cluster, TopicPartition partition, long offset) {
+    Optional<PartitionReader> reader =
+        ClusterTopics.dataGroup(cluster, partition).flatMap(DataGroup::anyReader);
+    if (reader.isEmpty()) {
+      return OptionalLong.empty();
+    }
+    try {
+      return reader
+          .get()
+          .firstTimestampMs(partition.topicId(), partition.partition(), offset)
+          .stream()
+          .map(timeMs -> Math.max(0, cluster.clock().wallMs() - timeMs))
+          .findAny();
+    } catch (IOException e) {
+      return OptionalLong.empty(); // the reader's broker stops, or its disk fails
+    }
   }
 
   private static Optional<Extent> extent(ServingCluster cluster, TopicPartition partition) {

@@ -12,6 +12,8 @@ public record OffsetsResult(String group, List<PartitionProgress> partitions) {
    * @param committed the committed offset; empty if nothing was committed
    * @param lag the end offset minus the committed offset. The start offset counts instead if it is
    *     higher or nothing was committed
+   * @param lagMs the age of the oldest of these events, by the first timestamp in its batch; 0
+   *     without a lag; empty if it cannot be read now
    */
   public record PartitionProgress(
       String topic,
@@ -19,5 +21,6 @@ public record OffsetsResult(String group, List<PartitionProgress> partitions) {
       OptionalLong position,
       OptionalLong committed,
       long endOffset,
-      long lag) {}
+      long lag,
+      OptionalLong lagMs) {}
 }

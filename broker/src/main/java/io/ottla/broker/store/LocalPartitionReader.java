@@ -126,9 +126,12 @@ final class LocalPartitionReader implements PartitionReader {
   }
 
   @Override
-  public OptionalLong firstTimestampMs(UUID topicId, int partition) throws IOException {
+  public OptionalLong firstTimestampMs(UUID topicId, int partition, long fromOffset)
+      throws IOException {
     PartitionReplica replica = store.find(topicId, partition);
-    return replica == null ? OptionalLong.empty() : replica.log().times().firstTimestampMs();
+    return replica == null
+        ? OptionalLong.empty()
+        : replica.log().times().firstTimestampMs(fromOffset);
   }
 
   @Override

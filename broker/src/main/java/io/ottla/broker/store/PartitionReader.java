@@ -69,10 +69,10 @@ public interface PartitionReader extends SegmentSource {
   OptionalLong offsetNear(UUID topicId, int partition, long timestampMs) throws IOException;
 
   /**
-   * Returns about the time of the first record, without reading records. Returns empty if the
-   * partition has none, or is not here.
+   * Returns about the time of the first record from an offset on, without reading records. Returns
+   * empty if the partition has none, or is not here.
    */
-  OptionalLong firstTimestampMs(UUID topicId, int partition) throws IOException;
+  OptionalLong firstTimestampMs(UUID topicId, int partition, long fromOffset) throws IOException;
 
   /**
    * Returns the replica's segments, the active one last. Returns an empty list if the partition is

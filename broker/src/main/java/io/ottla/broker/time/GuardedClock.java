@@ -119,6 +119,11 @@ public final class GuardedClock implements InstantSource {
     return Instant.ofEpochMilli(millis());
   }
 
+  /** Returns the wall clock's time, which may jump. Timestamps of events are compared with it. */
+  public long wallMs() {
+    return time.millis();
+  }
+
   /** Returns the time since this process started. */
   private long watchedMs() {
     return TimeUnit.NANOSECONDS.toMillis(time.nanoTime() - startNanos);

@@ -97,7 +97,7 @@ final class SearchedLogs implements PartitionReader, AutoCloseable {
   }
 
   @Override
-  public OptionalLong firstTimestampMs(UUID topicId, int partition) {
+  public OptionalLong firstTimestampMs(UUID topicId, int partition, long fromOffset) {
     throw new UnsupportedOperationException();
   }
 

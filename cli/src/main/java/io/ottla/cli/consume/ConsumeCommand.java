@@ -204,7 +204,10 @@ public final class ConsumeCommand extends ServerCommand {
       Map<Integer, Long> trueEnds = ends(context, awaitLeaders(context));
       read.printExisting(
           sources.stream()
-              .map(one -> new TopicRead.Source(one.partition(), one.events(), trueEnds.get(one.partition())))
+              .map(
+                  one ->
+                      new TopicRead.Source(
+                          one.partition(), one.events(), trueEnds.get(one.partition())))
               .toList());
     }
     return ExitCode.OK;
@@ -225,7 +228,9 @@ public final class ConsumeCommand extends ServerCommand {
                   partitions(context.admin().describeTopic(context.topic().cluster(), topic));
               if (!areLed(now)) {
                 throw OttlaException.noAnswer(
-                    "no_leader", "A partition has no leader, so its newest events may be missing.", null);
+                    "no_leader",
+                    "A partition has no leader, so its newest events may be missing.",
+                    null);
               }
               return now;
             });
@@ -253,7 +258,8 @@ public final class ConsumeCommand extends ServerCommand {
    * Returns the offset at which reading stops, by partition, exclusive. It is never past the
    * partition's present end.
    */
-  private Map<Integer, Long> ends(ReadContext context, List<PartitionDescription> partitions) throws InterruptedException {
+  private Map<Integer, Long> ends(ReadContext context, List<PartitionDescription> partitions)
+      throws InterruptedException {
     TimeLookup times = new TimeLookup(context.reader(), context.topic());
     Map<Integer, Long> ends = new TreeMap<>();
     for (PartitionDescription one : partitions) {
@@ -307,7 +313,8 @@ public final class ConsumeCommand extends ServerCommand {
           default -> "earliest";
         };
     List<PartitionDescription> all = context.topic().partitions();
-    Map<Integer, Long> ends = follow ? null : ends(context, areLed(all) ? all : awaitLeaders(context));
+    Map<Integer, Long> ends =
+        follow ? null : ends(context, areLed(all) ? all : awaitLeaders(context));
     Thread reporter = lag ? Lag.report(console(), behindInGroup(name, context)) : null;
     CountDownLatch ended = new CountDownLatch(1);
     Thread atSignal = Thread.ofPlatform().unstarted(() -> stop(read, ended));

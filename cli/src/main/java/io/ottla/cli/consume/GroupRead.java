@@ -116,7 +116,8 @@ final class GroupRead {
             .filter(one -> Objects.equals(one.owner(), last().consumerId()))
             .anyMatch(one -> isBefore(one, ends.getOrDefault(one.partition(), 0L)));
     if (isBefore && emptyAnswers > PartitionSource.EMPTY_ANSWERS) {
-      throw CommandFailure.failed("a partition has more events but gives none; it may have no leader");
+      throw CommandFailure.failed(
+          "a partition has more events but gives none; it may have no leader");
     }
     return isBefore;
   }

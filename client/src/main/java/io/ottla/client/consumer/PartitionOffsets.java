@@ -41,7 +41,8 @@ final class PartitionOffsets {
         });
   }
 
-  private Map<TopicPartition, Long> ofTopics(Collection<TopicPartition> partitions, ToLongFunction<Fields> offset) {
+  private Map<TopicPartition, Long> ofTopics(
+      Collection<TopicPartition> partitions, ToLongFunction<Fields> offset) {
     Set<String> topics = new LinkedHashSet<>();
     partitions.forEach(partition -> topics.add(partition.topic()));
     Map<TopicPartition, Fields> all = new LinkedHashMap<>();

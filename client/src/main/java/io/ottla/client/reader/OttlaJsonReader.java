@@ -12,7 +12,8 @@ import java.time.Duration;
 /**
  * Reads events as the JSON that the server writes, for tools that pass the text on. {@link
  * OttlaConsumer} and {@link OttlaReader} are for programs that use the events. Every call is one
- * request; a failed request is not repeated. An answer without events that no leader has given counts as the failure {@code no_leader}, which may pass. Thread-safe.
+ * request; a failed request is not repeated. An answer without events that no leader has given
+ * counts as the failure {@code no_leader}, which may pass. Thread-safe.
  */
 public final class OttlaJsonReader implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);

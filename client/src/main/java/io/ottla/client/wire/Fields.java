@@ -137,7 +137,8 @@ public record Fields(Map<String, Object> members) {
   public void requireLeader() {
     Object leader = members.getOrDefault("leader", true);
     if (leader == null || leader.equals(false)) {
-      throw OttlaException.noAnswer("no_leader", "A partition has no leader, so its newest events may be missing.", null);
+      throw OttlaException.noAnswer(
+          "no_leader", "A partition has no leader, so its newest events may be missing.", null);
     }
   }
 }

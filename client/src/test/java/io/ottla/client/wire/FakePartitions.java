@@ -59,7 +59,8 @@ public final class FakePartitions {
   private synchronized Reply describe() {
     if (leaderless > 0) {
       leaderless--;
-      Map<String, Object> stale = new LinkedHashMap<>(Map.of("partition", 0, "start_offset", 0, "end_offset", 0));
+      Map<String, Object> stale =
+          new LinkedHashMap<>(Map.of("partition", 0, "start_offset", 0, "end_offset", 0));
       stale.put("leader", null);
       return Reply.of(200, Map.of("name", "t", "cluster", "c1", "partitions", List.of(stale)));
     }
@@ -68,10 +69,14 @@ public final class FakePartitions {
         (partition, end) ->
             partitions.add(
                 Map.of(
-                    "partition", partition,
-                    "leader", 1,
-                    "start_offset", starts.get(partition),
-                    "end_offset", end)));
+                    "partition",
+                    partition,
+                    "leader",
+                    1,
+                    "start_offset",
+                    starts.get(partition),
+                    "end_offset",
+                    end)));
     return Reply.of(200, Map.of("name", "t", "cluster", "c1", "partitions", partitions));
   }
 

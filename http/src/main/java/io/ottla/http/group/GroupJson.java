@@ -21,6 +21,7 @@ record GroupJson(
     List<Member> members,
     List<Partition> partitions,
     long lag,
+    OptionalLong lagMs,
     String offsetsTopic,
     int offsetsPartition) {
 
@@ -56,7 +57,8 @@ record GroupJson(
       OptionalLong position,
       OptionalLong committed,
       long endOffset,
-      long lag) {
+      long lag,
+      OptionalLong lagMs) {
 
     static Partition of(OwnedPartition owned) {
       PartitionProgress progress = owned.progress();
@@ -67,7 +69,8 @@ record GroupJson(
           progress.position(),
           progress.committed(),
           progress.endOffset(),
-          progress.lag());
+          progress.lag(),
+          progress.lagMs());
     }
   }
 
@@ -82,6 +85,7 @@ record GroupJson(
         group.members().stream().map(Member::of).toList(),
         group.partitions().stream().map(Partition::of).toList(),
         group.lag(),
+        group.lagMs(),
         Names.CONSUMER_OFFSETS,
         group.offsetsPartition());
   }

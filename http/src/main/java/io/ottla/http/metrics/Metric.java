@@ -90,6 +90,13 @@ enum Metric {
       "cluster",
       "group",
       "topic"),
+  LAG_TIME(
+      GAUGE,
+      "ottla_consumer_group_lag_seconds",
+      "The age of the oldest event of a topic that a consumer group has not committed.",
+      "cluster",
+      "group",
+      "topic"),
 
   HAS_LEADER(
       GAUGE,

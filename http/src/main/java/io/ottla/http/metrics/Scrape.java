@@ -46,7 +46,8 @@ final class Scrape {
     if (metric.labels().contains("topic") && !series.containsKey(key) && isFull(series)) {
       key = Collections.nCopies(labels.length, OTHER);
     }
-    series.merge(key, value, Double::sum);
+    // A sum of ages would say nothing.
+    series.merge(key, value, metric == Metric.LAG_TIME ? Double::max : Double::sum);
   }
 
   /** Adds a whole number to a series. */

@@ -1545,7 +1545,7 @@ paths:
                 properties:
                   group: {type: string}
                   partitions: {type: array, items: {$ref: '#/components/schemas/Progress'}}
-              example: {group: g1, partitions: [{topic: liked, partition: 1, position: 1, committed: 1, end_offset: 6, lag: 5}]}
+              example: {group: g1, partitions: [{topic: liked, partition: 1, position: 1, committed: 1, end_offset: 6, lag: 5, lag_ms: 1250}]}
         '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -3219,7 +3219,7 @@ components:
 
     Progress:
       type: object
-      required: [topic, partition, position, committed, end_offset, lag]
+      required: [topic, partition, position, committed, end_offset, lag, lag_ms]
       properties:
         topic: {type: string}
         partition: {type: integer}
@@ -3227,6 +3227,7 @@ components:
         committed: {description: 'The committed offset; `null` if there is none', type: [integer, 'null'], format: int64}
         end_offset: {description: The offset that the next event of the partition gets, type: integer, format: int64}
         lag: {description: The number of offsets between the commit and the end, type: integer, format: int64}
+        lag_ms: {description: 'The age of the oldest event that is not committed; `null` if it is not known', type: [integer, 'null'], format: int64}
 
     GroupState:
       description: |
@@ -3247,6 +3248,7 @@ components:
         - members
         - partitions
         - lag
+        - lag_ms
         - offsets_topic
         - offsets_partition
       properties:
@@ -3273,7 +3275,7 @@ components:
           type: array
           items:
             type: object
-            required: [topic, partition, owner, position, committed, end_offset, lag]
+            required: [topic, partition, owner, position, committed, end_offset, lag, lag_ms]
             properties:
               owner: {description: 'The consumer that owns the partition; `null` if there is none', type: [integer, 'null'], format: int64}
               topic: {type: string}
@@ -3282,6 +3284,8 @@ components:
               committed: {description: 'The committed offset; `null` if there is none', type: [integer, 'null'], format: int64}
               end_offset: {description: The offset that the next event of the partition gets, type: integer, format: int64}
               lag: {description: The number of offsets between the commit and the end, type: integer, format: int64}
+              lag_ms: {description: 'The age of the oldest event that is not committed; `null` if it is not known', type: [integer, 'null'], format: int64}
         lag: {description: The sum over all partitions, type: integer, format: int64}
+        lag_ms: {description: 'The largest of all partitions; `null` if one is not known', type: [integer, 'null'], format: int64}
         offsets_topic: {description: The internal topic that has the group's commits, type: string}
         offsets_partition: {type: integer}

@@ -83,9 +83,11 @@ class DocumentsTest {
   private static final ConsumerMembership MEMBERSHIP =
       new ConsumerMembership(7, "g \"ü\" \\ 😀", 3, List.of(LIKED_0, LIKED_1), List.of(LIKED_1));
   private static final PartitionProgress PROGRESS =
-      new PartitionProgress("liked", 0, OptionalLong.of(5), OptionalLong.of(4), 9, 5);
+      new PartitionProgress(
+          "liked", 0, OptionalLong.of(5), OptionalLong.of(4), 9, 5, OptionalLong.of(70));
   private static final PartitionProgress NO_PROGRESS =
-      new PartitionProgress("liked", 1, OptionalLong.empty(), OptionalLong.empty(), 0, 0);
+      new PartitionProgress(
+          "liked", 1, OptionalLong.empty(), OptionalLong.empty(), 0, 0, OptionalLong.of(0));
 
   private static String answer(RequestHandler handler, Map<String, String> query, String... path)
       throws Exception {
@@ -414,8 +416,8 @@ class DocumentsTest {
             "revoking":[]},{"member_id":"m-8","consumer_id":null,"active":false,"topics":["liked","seen"],\
             "session_timeout_ms":10000,"auto_commit":true,"assignment":[],"revoking":[{"topic":"liked",\
             "partition":1}]}],"partitions":[{"topic":"liked","partition":0,"owner":7,"position":5,\
-            "committed":4,"end_offset":9,"lag":5},{"topic":"liked","partition":1,"owner":null,\
-            "position":null,"committed":null,"end_offset":0,"lag":0}],"lag":5,\
+            "committed":4,"end_offset":9,"lag":5,"lag_ms":70},{"topic":"liked","partition":1,"owner":null,\
+            "position":null,"committed":null,"end_offset":0,"lag":0,"lag_ms":0}],"lag":5,"lag_ms":70,\
             "offsets_topic":"__consumer_offsets","offsets_partition":12}
             """);
   }
@@ -536,8 +538,8 @@ class DocumentsTest {
         .isEqualTo(
             """
             {"group":"g","partitions":[{"topic":"liked","partition":0,"position":5,"committed":4,\
-            "end_offset":9,"lag":5},{"topic":"liked","partition":1,"position":null,"committed":null,\
-            "end_offset":0,"lag":0}]}
+            "end_offset":9,"lag":5,"lag_ms":70},{"topic":"liked","partition":1,"position":null,"committed":null,\
+            "end_offset":0,"lag":0,"lag_ms":0}]}
             """);
   }
 

@@ -281,7 +281,8 @@ class EventsTest {
     assertThat(committed).isEqualTo(20);
     for (JsonNode partition : after.get("partitions")) {
       assertThat(partition.propertyNames())
-          .containsExactly("topic", "partition", "position", "committed", "end_offset", "lag");
+          .containsExactly(
+              "topic", "partition", "position", "committed", "end_offset", "lag", "lag_ms");
       assertThat(partition.get("lag").asLong()).isZero();
       assertThat(partition.get("committed")).isEqualTo(partition.get("end_offset"));
     }

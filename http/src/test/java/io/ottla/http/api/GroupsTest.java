@@ -65,6 +65,7 @@ class GroupsTest {
             "members",
             "partitions",
             "lag",
+            "lag_ms",
             "offsets_topic",
             "offsets_partition");
     assertThat(group.get("state").asString()).isEqualTo("stable");
@@ -88,7 +89,7 @@ class GroupsTest {
     JsonNode partition = group.get("partitions").get(0);
     assertThat(partition.propertyNames())
         .containsExactly(
-            "topic", "partition", "owner", "position", "committed", "end_offset", "lag");
+            "topic", "partition", "owner", "position", "committed", "end_offset", "lag", "lag_ms");
     assertThat(partition.get("owner").asLong()).isEqualTo(id);
     assertThat(group.get("partitions")).hasSize(3);
     assertThat(commitsOf("shown", group.get("offsets_partition").asInt())).isPositive();

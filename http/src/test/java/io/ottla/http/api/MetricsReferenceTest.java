@@ -86,7 +86,7 @@ class MetricsReferenceTest {
         .until(
             () -> {
               families.putAll(MetricsPage.read(api).families());
-              return families.containsKey("ottla_consumer_group_lag_events");
+              return families.containsKey("ottla_consumer_group_lag_seconds");
             });
     InstantSource clock = InstantSource.system();
     try (ServedNodes nodes = ServedNodes.found(directory, clock, clock)) {

@@ -3,6 +3,7 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.time.Duration;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -65,6 +66,37 @@ class MetricsTest {
     assertThat(lagOfSlow()).isEqualTo(5);
     api.post("/offset", "{\"consumer_id\":" + consumer + "}").ok(200);
     assertThat(lagOfSlow()).isEqualTo(2);
+  }
+
+  @Test
+  void aGroupsLagIsAlsoTheAgeOfItsOldestUncommittedEvent() {
+    api.post("/topic", "{\"name\":\"aging\",\"partitions\":2}").ok(201);
+    long hourMs = Duration.ofHours(1).toMillis();
+    for (int hours = 3; hours > 0; hours--) {
+      long timeMs = System.currentTimeMillis() - hours * hourMs;
+      String event =
+          "{\"topic\":\"aging\",\"partition\":1,\"value\":1,\"timestamp\":" + timeMs + "}";
+      api.post("/events", event).ok(201);
+    }
+    String ofGroup = "{\"group\":\"late\",\"topic\":\"aging\",";
+    api.post("/offset", ofGroup + "\"offsets\":[{\"partition\":1,\"offset\":1}]}").ok(200);
+
+    assertThat(api.get("/offset?group=late&topic=aging").ok(200).findValues("lag_ms"))
+        .map(lag -> lag.asLong() / hourMs)
+        .containsExactly(0L, 2L);
+    assertThat(api.get("/group/late").ok(200).get("lag_ms").asLong() / hourMs).isEqualTo(2);
+    await()
+        .atMost(ServedNodes.PATIENCE)
+        .untilAsserted(() -> assertThat(lagSecondsOfLate()).isBetween(7_200.0, 7_800.0));
+
+    api.post("/offset", ofGroup + "\"to\":\"latest\"}").ok(200);
+    assertThat(lagSecondsOfLate()).isZero();
+  }
+
+  private double lagSecondsOfLate() {
+    return MetricsPage.read(api)
+        .find("ottla_consumer_group_lag_seconds", "group", "late", "topic", "aging")
+        .orElse(-1.0);
   }
 
   private double lagOfSlow() {
