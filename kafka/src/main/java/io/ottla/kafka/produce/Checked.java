@@ -1,7 +1,7 @@
 package io.ottla.kafka.produce;
 
 import io.ottla.broker.produce.AppendBatches.Batch;
-import io.ottla.log.batch.BatchVerdict;
+import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -14,14 +14,14 @@ sealed interface Checked {
    * The batch is not appended.
    *
    * @param detail the reason, for people
-   * @param recordIndex the position of the record that is to blame; {@link
-   *     BatchVerdict.Refused#WHOLE_BATCH} if it is not a single one
+   * @param recordIndexes the positions of the records that are to blame; may be empty
    * @param dataGroup the group whose leader the client should ask; empty if that would not help
    */
-  record Refused(Errors error, String detail, int recordIndex, Optional<Integer> dataGroup)
+  record Refused(
+      Errors error, String detail, List<Integer> recordIndexes, Optional<Integer> dataGroup)
       implements Checked {
     Refused(Errors error, String detail) {
-      this(error, detail, BatchVerdict.Refused.WHOLE_BATCH, Optional.empty());
+      this(error, detail, List.of(), Optional.empty());
     }
   }
 }

@@ -13,6 +13,7 @@ import io.ottla.log.batch.BatchVerdict;
 import io.ottla.log.batch.BatchVerdict.Fault;
 import io.ottla.metadata.Topic;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -86,7 +87,7 @@ final class PartitionCheck {
       return new Checked.Refused(
           Errors.NOT_LEADER_OR_FOLLOWER,
           "broker %d does not lead the partition".formatted(seat.brokerId()),
-          BatchVerdict.Refused.WHOLE_BATCH,
+          List.of(),
           Optional.of(dataGroup));
     }
     ByteBuffer bytes = Records.of(partition);
@@ -94,8 +95,8 @@ final class PartitionCheck {
       case BatchVerdict.Sound sound when bytes != null ->
           new Checked.Sound(new Batch(found, number, bytes, sound));
       case BatchVerdict.Sound _ -> throw new IllegalStateException("no batch cannot be sound");
-      case BatchVerdict.Refused(Fault fault, int recordIndex, String detail) ->
-          new Checked.Refused(errorOf(fault), detail, recordIndex, Optional.empty());
+      case BatchVerdict.Refused(Fault fault, List<Integer> recordIndexes, String detail) ->
+          new Checked.Refused(errorOf(fault), detail, recordIndexes, Optional.empty());
     };
   }
 

@@ -13,7 +13,6 @@ import io.ottla.broker.store.PartitionReader.Range;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Reply;
 import io.ottla.kafka.request.Seat;
-import io.ottla.log.batch.BatchVerdict;
 import io.ottla.metadata.Topic;
 import io.ottla.replication.group.ReplicationGroup.Leadership;
 import java.util.ArrayList;
@@ -37,6 +36,9 @@ final class ProduceAnswer {
   /** The first version that names the leader to a client that has asked another broker. */
   private static final short LEADERS = 10;
 
+  /** The number of named records in an answer after which each batch names only one. */
+  private static final int MOST_BLAMED = 10_000;
+
   private final Seat seat;
   private final short version;
   private final ProduceResponseData body = new ProduceResponseData();
@@ -45,6 +47,7 @@ final class ProduceAnswer {
   private final List<Awaited> awaited = new ArrayList<>();
 
   private List<PartitionProduceResponse> ofTopic = new ArrayList<>();
+  private int blamed;
 
   private record Awaited(PartitionProduceResponse response, Errors ofGap) {}
 
@@ -76,13 +79,16 @@ final class ProduceAnswer {
   void refuse(int partition, Checked.Refused refused) {
     PartitionProduceResponse response = add(partition);
     fail(response, refused.error(), refused.detail());
-    if (refused.recordIndex() != BatchVerdict.Refused.WHOLE_BATCH) {
-      response.setRecordErrors(
-          List.of(
-              new BatchIndexAndErrorMessage()
-                  .setBatchIndex(refused.recordIndex())
-                  .setBatchIndexErrorMessage(refused.detail())));
-    }
+    response.setRecordErrors(
+        refused.recordIndexes().stream()
+            .limit(Math.max(1, MOST_BLAMED - blamed))
+            .map(
+                index ->
+                    new BatchIndexAndErrorMessage()
+                        .setBatchIndex(index)
+                        .setBatchIndexErrorMessage(refused.detail()))
+            .toList());
+    blamed += response.recordErrors().size();
     refused.dataGroup().flatMap(seat::leaderOf).ifPresent(leader -> name(leader, response));
   }
 

@@ -298,7 +298,7 @@ class ProduceTest {
   }
 
   @Test
-  void aCompactedTopicNeedsKeysAndTheAnswerNamesTheRecord() throws Exception {
+  void aCompactedTopicNeedsKeysAndTheAnswerNamesEachRecordWithoutOne() throws Exception {
     Topic topic = create("keys");
     TopicConfig old = topic.config();
     topics
@@ -324,13 +324,13 @@ class ProduceTest {
             MemoryRecords.withRecords(
                     Compression.NONE,
                     new SimpleRecord(1, bytes, bytes),
+                    new SimpleRecord(1, null, bytes),
+                    new SimpleRecord(1, bytes, bytes),
                     new SimpleRecord(1, null, bytes))
                 .buffer());
 
     assertThat(Errors.forCode(answer.errorCode())).isEqualTo(Errors.INVALID_RECORD);
-    assertThat(answer.recordErrors())
-        .singleElement()
-        .satisfies(error -> assertThat(error.batchIndex()).isEqualTo(1));
+    assertThat(answer.recordErrors()).extracting(error -> error.batchIndex()).containsExactly(1, 3);
     assertThat(answer.errorMessage()).isNotBlank();
   }
 

@@ -4,6 +4,7 @@ import io.ottla.log.batch.BatchVerdict.Fault;
 import io.ottla.log.batch.BatchVerdict.Refused;
 import io.ottla.log.batch.BatchVerdict.Sound;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
@@ -164,7 +165,7 @@ public final class BatchCheck {
   }
 
   private static Refused refused(Fault fault, String detail) {
-    return new Refused(fault, Refused.WHOLE_BATCH, detail);
+    return new Refused(fault, List.of(), detail);
   }
 
   /**

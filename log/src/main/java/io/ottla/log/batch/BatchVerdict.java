@@ -1,5 +1,7 @@
 package io.ottla.log.batch;
 
+import java.util.List;
+
 /** The result of {@link BatchCheck} for the bytes that a client sent as a record batch. */
 public sealed interface BatchVerdict {
   /**
@@ -13,14 +15,11 @@ public sealed interface BatchVerdict {
   /**
    * The batch may not be stored.
    *
-   * @param recordIndex the position of the first bad record in its batch; {@link #WHOLE_BATCH} if
-   *     the fault is not one of a record
+   * @param recordIndexes the positions of bad records in their batch, in order: the first one, or
+   *     the first thousand without a key. Empty if the fault is not one of a record
    * @param detail what is wrong, for people
    */
-  record Refused(Fault fault, int recordIndex, String detail) implements BatchVerdict {
-    /** The index that stands for no record. */
-    public static final int WHOLE_BATCH = -1;
-  }
+  record Refused(Fault fault, List<Integer> recordIndexes, String detail) implements BatchVerdict {}
 
   /** The kinds of faults. Clients react to each in another way. */
   enum Fault {

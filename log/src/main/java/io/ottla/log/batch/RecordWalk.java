@@ -4,6 +4,8 @@ import io.ottla.log.batch.BatchVerdict.Fault;
 import io.ottla.log.batch.BatchVerdict.Refused;
 import io.ottla.log.batch.BatchVerdict.Sound;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +16,10 @@ final class RecordWalk extends RecordBytes {
   /** The time of a record without one, as in Kafka. */
   private static final long NO_TIMESTAMP = -1;
 
+  /** The most records without a key that are named. Clients may send the others again. */
+  private static final int MOST_NAMED = 1_000;
+
+  private final List<Integer> keyless = new ArrayList<>();
   private final long baseTimestampMs;
   private final BatchCheck.Rules rules;
   private long maxTimestampMs = NO_TIMESTAMP;
@@ -40,13 +46,15 @@ final class RecordWalk extends RecordBytes {
         }
       }
     } catch (CorruptBatchException e) {
-      return new Refused(Fault.MALFORMED, index, e.getMessage());
+      return new Refused(Fault.MALFORMED, List.of(index), e.getMessage());
     }
     if (at != end) {
       String detail = end - at + " bytes behind the last record";
-      return new Refused(Fault.MALFORMED, Refused.WHOLE_BATCH, detail);
+      return new Refused(Fault.MALFORMED, List.of(), detail);
     }
-    return new Sound(count, eventBytes);
+    return keyless.isEmpty()
+        ? new Sound(count, eventBytes)
+        : new Refused(Fault.KEY_MISSING, List.copyOf(keyless), "the record has no key");
   }
 
   /** The largest time of the records; -1 if none has a time. */
@@ -72,15 +80,15 @@ final class RecordWalk extends RecordBytes {
       throw new CorruptBatchException("the record does not fill its length");
     }
     if (timestampMs < NO_TIMESTAMP) {
-      return new Refused(Fault.WRONG_TIME, index, "the record has time " + timestampMs);
+      return new Refused(Fault.WRONG_TIME, List.of(index), "the record has time " + timestampMs);
     }
-    if (keyBytes < 0 && rules.keysRequired()) {
-      return new Refused(Fault.KEY_MISSING, index, "the record has no key");
+    if (keyBytes < 0 && rules.keysRequired() && keyless.size() < MOST_NAMED) {
+      keyless.add(index);
     }
     if (recordBytes > rules.maxRecordBytes()) {
       return new Refused(
           Fault.TOO_LARGE,
-          index,
+          List.of(index),
           "the record has %d bytes, at most %d are taken"
               .formatted(recordBytes, rules.maxRecordBytes()));
     }

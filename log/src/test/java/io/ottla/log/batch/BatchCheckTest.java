@@ -236,7 +236,7 @@ class BatchCheckTest {
             Refused.class,
             refused -> {
               assertThat(refused.fault()).isEqualTo(fault);
-              assertThat(refused.recordIndex()).isEqualTo(index);
+              assertThat(refused.recordIndexes()).isEqualTo(index < 0 ? List.of() : List.of(index));
               assertThat(refused.detail()).isNotBlank();
             });
   }
