@@ -87,6 +87,7 @@ public final class Broker {
   private volatile @Nullable BrokerFailure failure;
   private boolean closed;
   private volatile String refusal = "";
+  private volatile boolean lacksHome;
 
   private record Running(
       RaftBroker raft, Map<Integer, PartitionStore> stores, BrokerCatalog catalog) {}
@@ -132,6 +133,11 @@ public final class Broker {
   public Collection<PartitionStore> stores() {
     Running now = running;
     return now == null ? List.of() : now.stores().values();
+  }
+
+  /** Returns whether the last start found no directory, and too few brokers to rebuild it from. */
+  boolean lacksHome() {
+    return lacksHome && state() == BrokerState.FAILED;
   }
 
   /** Returns the broker's replication; empty while the broker does not run. */
@@ -206,10 +212,12 @@ public final class Broker {
 
   private boolean prepareHome() throws IOException {
     refusal = "";
+    lacksHome = false;
     try {
       return context.prepareHome(id());
     } catch (HomeRefusedException e) {
       refusal = e.getMessage();
+      lacksHome = e.getCause() == null;
       refused(
           e.getCause() == null
               ? new BrokerFailure(Optional.empty(), e.getMessage())

@@ -23,10 +23,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -110,8 +112,8 @@ public final class BrokerPlaces implements Entrances {
   }
 
   /**
-   * Returns the groups of which a broker of this process does not have everything yet. Until it
-   * does, the loss of another broker may stop them.
+   * Returns the groups of which a broker does not have everything yet. Until it does, the loss of
+   * another broker may stop them.
    */
   public List<Integer> catchingUp(Broker broker) {
     int id = broker.id();
@@ -158,6 +160,14 @@ public final class BrokerPlaces implements Entrances {
         .map(broker -> shownAs(broker.id()))
         .distinct()
         .toList();
+  }
+
+  /** Returns the ids of the brokers of other nodes that are known to run and to have everything. */
+  Set<Integer> wholeElsewhere() {
+    return brokers.stream()
+        .filter(broker -> !isHere(broker) && catchingUp(broker).isEmpty())
+        .map(Broker::id)
+        .collect(Collectors.toSet());
   }
 
   @Override

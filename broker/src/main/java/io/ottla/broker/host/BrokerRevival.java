@@ -70,7 +70,7 @@ final class BrokerRevival {
   boolean look() {
     boolean changed = false;
     for (Broker broker : brokers) {
-      if (broker.state() == BrokerState.WAITING && isDue(broker)) {
+      if ((broker.state() == BrokerState.WAITING || broker.lacksHome()) && isDue(broker)) {
         revive(broker);
         changed = true;
       } else if (broker.state() == BrokerState.RUNNING
@@ -98,6 +98,10 @@ final class BrokerRevival {
   }
 
   private boolean isCauseGone(Broker broker) {
+    if (broker.lacksHome()) {
+      // A node learns only after its start that the other nodes' brokers have their directories.
+      return brokers.size() == 1 && isDispensable(broker);
+    }
     return broker
         .failure()
         .flatMap(BrokerFailure::waitsFor)

@@ -85,7 +85,7 @@ final class BrokerWatch implements AutoCloseable {
       return true;
     }
     for (Broker broker : brokers) {
-      if (broker.state() == BrokerState.WAITING) {
+      if (broker.state() == BrokerState.WAITING || broker.lacksHome()) {
         return true;
       }
     }

@@ -477,7 +477,7 @@ public final class Cluster implements ServingCluster {
 
     @Override
     public boolean prepareHome(int brokerId) throws IOException {
-      return homes.prepare(brokerId);
+      return homes.prepare(brokerId, places.wholeElsewhere());
     }
 
     @Override

@@ -275,7 +275,7 @@ public final class BrokerHomes {
         }
       }
       clusterFiles.restore(current);
-      decided.putAll(decide(found, found.keySet()));
+      decided.putAll(decide(found, found.keySet(), Set.of()));
     } finally {
       lock.unlock();
     }
@@ -290,11 +290,20 @@ public final class BrokerHomes {
    * @throws HomeRefusedException if the broker must not start
    */
   public boolean prepare(int id) throws IOException {
+    return prepare(id, Set.of());
+  }
+
+  /**
+   * Does the same on one of several nodes, which cannot look at the other brokers' directories.
+   *
+   * @param wholeElsewhere the brokers of other nodes that run, and have all their data
+   */
+  public boolean prepare(int id, Set<Integer> wholeElsewhere) throws IOException {
     lock.lock();
     try {
       Decision decision = decided.remove(id);
       if (decision == null) {
-        decision = decide(findAll(), Set.of(id)).get(id);
+        decision = decide(findAll(), Set.of(id), wholeElsewhere).get(id);
       }
       return switch (decision) {
         case Decision.Start(boolean known) -> known;
@@ -372,8 +381,9 @@ public final class BrokerHomes {
     return found;
   }
 
-  private Map<Integer, Decision> decide(Map<Integer, HomeFinding> found, Set<Integer> starting) {
-    Set<Integer> own = new TreeSet<>();
+  private Map<Integer, Decision> decide(
+      Map<Integer, HomeFinding> found, Set<Integer> starting, Set<Integer> wholeElsewhere) {
+    Set<Integer> own = new TreeSet<>(wholeElsewhere);
     found.forEach(
         (id, each) -> {
           if (each instanceof HomeFinding.Own || HomeFinding.adopts(id, found)) {

@@ -127,19 +127,17 @@ class RotOnNodesTest {
 
   @Test
   @Order(Integer.MAX_VALUE)
-  void aRebuiltBrokerTakesNoDamageFromItsSource() throws IOException {
+  void aBrokerWhoseDirectoryIsLostIsRebuiltAndTakesNoDamageFromItsSource() throws Exception {
     publish("rebuilt");
     int leading = nodes.leading();
     int lost = leading % 3 + 1;
-    eventually(() -> control(lost, "stop"));
+    nodes.stop(lost);
     assertThat(check().get("partitions").get(0).get("missing")).hasToString("[" + lost + "]");
-    for (String part : List.of("raft", "checkpoints", "topics")) {
-      new SystemDisk().deleteTree(broker(lost).resolve(part));
-    }
+    new SystemDisk().deleteTree(broker(lost));
     flip(leading, 1);
     flip(lost % 3 + 1, 3);
 
-    eventually(() -> control(lost, "start"));
+    nodes.start(lost);
     eventually(() -> nodes.api(lost).get("/health/ready?scope=node").ok(200));
 
     assertThat(segment(lost)).hasBinaryContent(whole);
@@ -198,11 +196,7 @@ class RotOnNodesTest {
   }
 
   private JsonNode check() {
-    return nodes.api(1).get("/cluster/c1/check?topic=" + topic).ok(200);
-  }
-
-  private static void control(int broker, String action) {
-    nodes.api(broker).post("/cluster/c1/brokers/" + broker + "/" + action, "{}").ok(200);
+    return nodes.api(nodes.leading()).get("/cluster/c1/check?topic=" + topic).ok(200);
   }
 
   private static Path broker(int node) {

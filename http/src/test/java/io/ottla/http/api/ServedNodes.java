@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -34,6 +35,7 @@ final class ServedNodes implements AutoCloseable {
   static final Duration PATIENCE = Duration.ofMinutes(2);
 
   private final Map<Integer, Node> running = new TreeMap<>();
+  private final Map<Integer, Callable<Node>> starts = new TreeMap<>();
 
   /** A node that runs. */
   private record Node(Deployment deployment, UseCases useCases, HttpServer server) {
@@ -108,7 +110,8 @@ final class ServedNodes implements AutoCloseable {
         Path home = directory.resolve("node-" + (i + 1));
         String own = join.get(i);
         InstantSource clock = clocks[i];
-        opening.add(each.submit(() -> Node.open(home, join, own, clock)));
+        nodes.starts.put(i + 1, () -> Node.open(home, join, own, clock));
+        opening.add(each.submit(nodes.starts.get(i + 1)));
       }
       for (int i = 0; i < clocks.length; i++) {
         nodes.running.put(i + 1, opening.get(i).get());
@@ -190,6 +193,11 @@ final class ServedNodes implements AutoCloseable {
 
   int port(int node) {
     return running.get(node).server().port();
+  }
+
+  /** Starts a node that was stopped. */
+  void start(int node) throws Exception {
+    running.put(node, starts.get(node).call());
   }
 
   void stop(int node) throws IOException {
