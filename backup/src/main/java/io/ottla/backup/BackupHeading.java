@@ -1,5 +1,8 @@
 package io.ottla.backup;
 
+import static com.fasterxml.jackson.annotation.OptBoolean.TRUE;
+
+import com.fasterxml.jackson.annotation.JacksonInject;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -81,6 +84,7 @@ public record BackupHeading(
       String compression,
       String cleanupPolicy,
       int maxRecordBytes,
+      @JacksonInject(value = BackupJson.OWN_TIMES, useInput = TRUE) String timestampType,
       List<Range> partitions) {
     public Topic {
       partitions = List.copyOf(partitions);

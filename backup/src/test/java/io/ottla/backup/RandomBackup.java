@@ -33,7 +33,8 @@ final class RandomBackup {
       }
       all.add(partitions);
       String name = "topic-" + t + "x".repeat(random.nextInt(2) * 200);
-      topics.add(new Topic(name, -1, -1, 1024, "none", "delete", 1 << 20, ranges));
+      topics.add(
+          new Topic(name, -1, -1, 1024, "none", "delete", 1 << 20, "log_append_time", ranges));
     }
     heading =
         new BackupHeading(

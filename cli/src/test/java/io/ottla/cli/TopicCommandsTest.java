@@ -37,14 +37,15 @@ class TopicCommandsTest {
             "--segment-bytes=6",
             "--compression=zstd",
             "--cleanup-policy=compact",
-            "--max-record-bytes=7");
+            "--max-record-bytes=7",
+            "--timestamp-type=log_append_time");
 
     assertThat(shell.server.received().getFirst().body())
         .isEqualTo(
             """
             {"name":"liked","cluster":"c1","partitions":2,"retention_policies":-1.0,\
             "retention_bytes":5,"segment_bytes":6,"compression":"zstd",\
-            "cleanup_policy":"compact","max_record_bytes":7}\
+            "cleanup_policy":"compact","max_record_bytes":7,"timestamp_type":"log_append_time"}\
             """);
     assertThat(ended.exitCode()).isZero();
   }

@@ -84,6 +84,7 @@ function Settings({ cluster, name }) {
         ['Keeps', topic.cleanup_policy === 'compact' ? 'the last event of each key' : `events for ${duration(topic.retention_ms)}${topic.cleanup_policy === 'delete' ? '' : ', and only the last of each key'}`],
         ['Largest event', bytes(topic.max_record_bytes)],
         ['Segment files', bytes(topic.segment_bytes)],
+        ['Time of events', topic.timestamp_type === 'log_append_time' ? 'when they are appended' : 'as their producers say'],
       ],
     }),
     !topic.internal && mayOperate() && h(Alter, { cluster, topic, reload: live.reload }),

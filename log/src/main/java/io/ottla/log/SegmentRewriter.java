@@ -1,6 +1,7 @@
 package io.ottla.log;
 
 import io.ottla.log.batch.BatchFormat;
+import io.ottla.log.batch.BatchPatch;
 import io.ottla.log.batch.CorruptBatchException;
 import io.ottla.log.batch.RecordBatch;
 import io.ottla.log.batch.RecordBatchBuilder;
@@ -21,11 +22,12 @@ import java.util.Objects;
  *
  * <p>Every record that stays keeps its offset, time, key, value and headers, and the epoch of its
  * batch. The new batches cover the run's offsets without a gap: the offset of a removed record lies
- * within a batch. Batches of one epoch are joined up to {@link #BATCH_BYTES}. Where an epoch has no
- * record left, a batch without records covers its offsets. Records below the log's start are
- * removed without being read. A large batch that loses no record is copied unchanged. Other batches
- * lose the producer fields of their headers, which nobody reads from files. They would also lose
- * their part in a transaction, so no such batch may come here.
+ * within a batch. Batches of one epoch are joined up to {@link #BATCH_BYTES}. A time of appending
+ * belongs to a whole batch, so batches with different ones stay apart. Where an epoch has no record
+ * left, a batch without records covers its offsets. Records below the log's start are removed
+ * without being read. A large batch that loses no record is copied unchanged. Other batches lose
+ * the producer fields of their headers, which nobody reads from files. They would also lose their
+ * part in a transaction, so no such batch may come here.
  *
  * <p>The written bytes depend only on the segments, the compaction, the epochs, the log's start and
  * the codecs' versions.
@@ -50,6 +52,9 @@ final class SegmentRewriter {
   private long batchBaseOffset;
 
   private int batchEpoch;
+
+  /** The time of appending of the records in the batch that is being built. */
+  private long batchAppendTimeMs = RecordBatch.OWN_TIMES;
 
   SegmentRewriter(Segment target, Compaction compaction, LogRepair repair) {
     BatchJudge judge = repair.judgeNow();
@@ -115,17 +120,21 @@ final class SegmentRewriter {
     }
     for (StoredRecord record : batch.records()) {
       if (record.offset() >= startOffset && kept.keeps(record.offset())) {
-        add(record);
+        add(record, batch.appendTimeMs());
       }
     }
   }
 
-  private void add(StoredRecord record) throws IOException {
+  private void add(StoredRecord record, long appendTimeMs) throws IOException {
     int sizeBytes =
         RecordBatchBuilder.recordSizeBytes(record.key(), record.value(), record.headers());
-    if (builder.recordCount() > 0 && sizeBytes > BATCH_BYTES - builder.uncompressedSizeBytes()) {
+    boolean fits =
+        appendTimeMs == batchAppendTimeMs
+            && sizeBytes <= BATCH_BYTES - builder.uncompressedSizeBytes();
+    if (builder.recordCount() > 0 && !fits) {
       flush(record.offset());
     }
+    batchAppendTimeMs = appendTimeMs;
     builder.append(
         (int) (record.offset() - batchBaseOffset),
         record.timestampMs(),
@@ -137,7 +146,9 @@ final class SegmentRewriter {
   /** Ends the current batch in front of {@code nextOffset}. */
   private void flush(long nextOffset) throws IOException {
     if (nextOffset > batchBaseOffset) {
-      ByteBuffer batch = builder.buildOver((int) (nextOffset - batchBaseOffset));
+      boolean isStamped = builder.recordCount() > 0 && batchAppendTimeMs != RecordBatch.OWN_TIMES;
+      ByteBuffer built = builder.buildOver((int) (nextOffset - batchBaseOffset));
+      ByteBuffer batch = isStamped ? BatchPatch.withAppendTime(built, batchAppendTimeMs) : built;
       batch.putLong(BatchFormat.BASE_OFFSET, batchBaseOffset);
       batch.putInt(BatchFormat.LEADER_EPOCH, batchEpoch);
       write(batch, nextOffset);

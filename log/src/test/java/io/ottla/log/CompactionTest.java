@@ -7,6 +7,7 @@ import io.ottla.disk.Disk;
 import io.ottla.disk.DiskFile;
 import io.ottla.disk.ForgetfulDisk;
 import io.ottla.log.batch.BatchFormat;
+import io.ottla.log.batch.BatchPatch;
 import io.ottla.log.batch.Compression;
 import io.ottla.log.batch.CorruptBatchException;
 import io.ottla.log.batch.RecordBatch;
@@ -56,6 +57,25 @@ class CompactionTest {
       assertThat(batches.getFirst().nextOffset()).isEqualTo(nextOffset);
       assertThat(Logs.readAll(log, 100)).contains("0=value-0", "3=value-3").endsWith("19=value-19");
       assertThat(Logs.readAll(log, 100)).doesNotContain("1=value-1");
+    }
+  }
+
+  @Test
+  void timesOfAppendingStayWhatTheyAre() throws IOException {
+    try (PartitionLog log = PartitionLog.create(disk, directory, CONFIG, new OpenFiles(3))) {
+      for (int i = 0; i < 20; i++) {
+        ByteBuffer batch = Logs.batch(i, "value-" + i);
+        log.append(i == 2 || i == 3 ? batch : BatchPatch.withAppendTime(batch, 1_000 + i), 0, i);
+      }
+
+      compact(log, 1, offset -> offset > 0 && offset < 5);
+
+      List<RecordBatch> left = batches(log).subList(0, 3);
+      assertThat(left)
+          .extracting(RecordBatch::appendTimeMs)
+          .containsExactly(1_001L, RecordBatch.OWN_TIMES, 1_004L);
+      assertThat(left).extracting(RecordBatch::recordCount).containsExactly(1, 2, 1);
+      assertThat(log.times().offsetForTimestamp(1_002)).hasValue(4);
     }
   }
 

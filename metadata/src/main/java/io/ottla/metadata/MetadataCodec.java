@@ -47,6 +47,7 @@ public final class MetadataCodec {
 
   static final String NO_ELEMENTS = "no elements";
   static final String NO_DELETIONS = "no deletions";
+  static final String OWN_TIMES = "own times";
 
   /** Writes and reads a codec by the text that settings use. */
   private interface CompressionText {
@@ -60,7 +61,14 @@ public final class MetadataCodec {
           .injectableValues(
               new InjectableValues.Std(
                   Map.of(
-                      NO_GROUP, Topic.ANY_GROUP, NO_ELEMENTS, List.of(), NO_DELETIONS, List.of())))
+                      NO_GROUP,
+                      Topic.ANY_GROUP,
+                      NO_ELEMENTS,
+                      List.of(),
+                      NO_DELETIONS,
+                      List.of(),
+                      OWN_TIMES,
+                      TimestampType.CREATE_TIME)))
           .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
           .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
           .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)

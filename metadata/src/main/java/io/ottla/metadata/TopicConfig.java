@@ -1,5 +1,8 @@
 package io.ottla.metadata;
 
+import static com.fasterxml.jackson.annotation.OptBoolean.TRUE;
+
+import com.fasterxml.jackson.annotation.JacksonInject;
 import io.ottla.log.batch.Compression;
 import java.util.Objects;
 import java.util.Optional;
@@ -22,7 +25,8 @@ public record TopicConfig(
     long segmentBytes,
     Compression compression,
     CleanupPolicy cleanupPolicy,
-    int maxRecordBytes) {
+    int maxRecordBytes,
+    @JacksonInject(value = MetadataCodec.OWN_TIMES, useInput = TRUE) TimestampType timestampType) {
   public static final double MS_PER_HOUR = 3_600_000;
 
   /** The longest retention that is not for ever: more than a hundred years. */
@@ -56,6 +60,25 @@ public record TopicConfig(
   public TopicConfig {
     Objects.requireNonNull(compression, "compression");
     Objects.requireNonNull(cleanupPolicy, "cleanupPolicy");
+    Objects.requireNonNull(timestampType, "timestampType");
+  }
+
+  /** Creates settings by which records keep their producers' times. */
+  public TopicConfig(
+      double retentionHours,
+      long retentionBytes,
+      long segmentBytes,
+      Compression compression,
+      CleanupPolicy cleanupPolicy,
+      int maxRecordBytes) {
+    this(
+        retentionHours,
+        retentionBytes,
+        segmentBytes,
+        compression,
+        cleanupPolicy,
+        maxRecordBytes,
+        TimestampType.CREATE_TIME);
   }
 
   /**
@@ -125,37 +148,90 @@ public record TopicConfig(
   /** Returns these settings with this retention in hours. */
   public TopicConfig withRetentionHours(double retentionHours) {
     return new TopicConfig(
-        retentionHours, retentionBytes, segmentBytes, compression, cleanupPolicy, maxRecordBytes);
+        retentionHours,
+        retentionBytes,
+        segmentBytes,
+        compression,
+        cleanupPolicy,
+        maxRecordBytes,
+        timestampType);
   }
 
   /** Returns these settings with this number of bytes to keep. */
   public TopicConfig withRetentionBytes(long retentionBytes) {
     return new TopicConfig(
-        retentionHours, retentionBytes, segmentBytes, compression, cleanupPolicy, maxRecordBytes);
+        retentionHours,
+        retentionBytes,
+        segmentBytes,
+        compression,
+        cleanupPolicy,
+        maxRecordBytes,
+        timestampType);
   }
 
   /** Returns these settings with this size of segments. */
   public TopicConfig withSegmentBytes(long segmentBytes) {
     return new TopicConfig(
-        retentionHours, retentionBytes, segmentBytes, compression, cleanupPolicy, maxRecordBytes);
+        retentionHours,
+        retentionBytes,
+        segmentBytes,
+        compression,
+        cleanupPolicy,
+        maxRecordBytes,
+        timestampType);
   }
 
   /** Returns these settings with this codec. */
   public TopicConfig withCompression(Compression compression) {
     return new TopicConfig(
-        retentionHours, retentionBytes, segmentBytes, compression, cleanupPolicy, maxRecordBytes);
+        retentionHours,
+        retentionBytes,
+        segmentBytes,
+        compression,
+        cleanupPolicy,
+        maxRecordBytes,
+        timestampType);
   }
 
   /** Returns these settings with this policy. */
   public TopicConfig withCleanupPolicy(CleanupPolicy cleanupPolicy) {
     return new TopicConfig(
-        retentionHours, retentionBytes, segmentBytes, compression, cleanupPolicy, maxRecordBytes);
+        retentionHours,
+        retentionBytes,
+        segmentBytes,
+        compression,
+        cleanupPolicy,
+        maxRecordBytes,
+        timestampType);
   }
 
   /** Returns these settings with this size of the largest record. */
   public TopicConfig withMaxRecordBytes(int maxRecordBytes) {
     return new TopicConfig(
-        retentionHours, retentionBytes, segmentBytes, compression, cleanupPolicy, maxRecordBytes);
+        retentionHours,
+        retentionBytes,
+        segmentBytes,
+        compression,
+        cleanupPolicy,
+        maxRecordBytes,
+        timestampType);
+  }
+
+  /** Returns these settings with this source of times. */
+  public TopicConfig withTimestampType(TimestampType timestampType) {
+    return new TopicConfig(
+        retentionHours,
+        retentionBytes,
+        segmentBytes,
+        compression,
+        cleanupPolicy,
+        maxRecordBytes,
+        timestampType);
+  }
+
+  /** Returns whether records get the time of their append, whatever time they came with. */
+  public boolean stamped() {
+    return timestampType == TimestampType.LOG_APPEND_TIME;
   }
 
   /** The retention in milliseconds; -1 = for ever. */

@@ -155,7 +155,8 @@ class ClusterMetadataRandomTest {
           1024 + random.nextInt(100),
           random.nextBoolean() ? Compression.LZ4 : Compression.NONE,
           random.nextBoolean() ? CleanupPolicy.DELETE : CleanupPolicy.COMPACT,
-          1 + random.nextInt(100));
+          1 + random.nextInt(100),
+          random.nextBoolean() ? TimestampType.CREATE_TIME : TimestampType.LOG_APPEND_TIME);
     }
 
     private MetadataResult model(MetadataCommand command, long nowMs) {

@@ -106,12 +106,14 @@ class MetadataCodecTest {
             """
             {"kind":"create_topic","id":"00000000-0000-0001-0000-000000000002","name":"liked","partitions":3,\
             "config":{"retention_hours":0.25,"retention_bytes":1048576,"segment_bytes":4096,\
-            "compression":"zstd","cleanup_policy":"compact","max_record_bytes":1000},"first_group":2}\
+            "compression":"zstd","cleanup_policy":"compact","max_record_bytes":1000,\
+            "timestamp_type":"create_time"},"first_group":2}\
             """,
             """
             {"kind":"alter_topic","id":"00000000-0000-0001-0000-000000000002",\
             "config":{"retention_hours":0.25,"retention_bytes":1048576,"segment_bytes":4096,\
-            "compression":"zstd","cleanup_policy":"compact","max_record_bytes":1000},"partitions":4,"first_group":2}\
+            "compression":"zstd","cleanup_policy":"compact","max_record_bytes":1000,\
+            "timestamp_type":"create_time"},"partitions":4,"first_group":2}\
             """,
             "{\"kind\":\"delete_topic\",\"id\":\"00000000-0000-0001-0000-000000000002\"}",
             "{\"kind\":\"register_consumer\",\"group\":null}",
@@ -122,7 +124,8 @@ class MetadataCodecTest {
             """
             {"kind":"restore_topics","topics":[{"id":"00000000-0000-0001-0000-000000000002","name":"liked",\
             "group_of_partition":[1,2,1],"config":{"retention_hours":0.25,"retention_bytes":1048576,"segment_bytes":4096,\
-            "compression":"zstd","cleanup_policy":"compact","max_record_bytes":1000},"created_at_ms":17}]}\
+            "compression":"zstd","cleanup_policy":"compact","max_record_bytes":1000,\
+            "timestamp_type":"create_time"},"created_at_ms":17}]}\
             """,
             """
             {"kind":"put_topics","topics":[{"id":"00000000-0000-0001-0000-000000000002","name":"liked",\
@@ -143,8 +146,11 @@ class MetadataCodecTest {
         List.of(
             new MetadataCommand.CreateTopic(ID, "liked", 3, CONFIG),
             new MetadataCommand.AlterTopic(ID, CONFIG, 4))) {
-      String older = json(command).replace(",\"first_group\":0", "");
-      assertThat(older).doesNotContain("first_group");
+      String older =
+          json(command)
+              .replace(",\"first_group\":0", "")
+              .replace(",\"timestamp_type\":\"create_time\"", "");
+      assertThat(older).doesNotContain("first_group", "timestamp_type");
       assertThat(MetadataCodec.decodeCommand(bytes(1, older))).isEqualTo(command);
     }
     String state =

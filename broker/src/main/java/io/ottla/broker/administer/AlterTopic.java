@@ -10,6 +10,7 @@ import io.ottla.log.batch.Compression;
 import io.ottla.metadata.CleanupPolicy;
 import io.ottla.metadata.MetadataCommand;
 import io.ottla.metadata.MetadataResult;
+import io.ottla.metadata.TimestampType;
 import io.ottla.metadata.Topic;
 import io.ottla.metadata.TopicConfig;
 import java.time.Duration;
@@ -48,7 +49,8 @@ public final class AlterTopic {
       OptionalLong segmentBytes,
       Optional<Compression> compression,
       Optional<CleanupPolicy> cleanupPolicy,
-      OptionalInt maxRecordBytes) {
+      OptionalInt maxRecordBytes,
+      Optional<TimestampType> timestampType) {
 
     /** Returns a request that only gives the topic more partitions. */
     public static Request toPartitions(Optional<String> cluster, String name, int partitions) {
@@ -61,7 +63,8 @@ public final class AlterTopic {
           OptionalLong.empty(),
           Optional.empty(),
           Optional.empty(),
-          OptionalInt.empty());
+          OptionalInt.empty(),
+          Optional.empty());
     }
   }
 
@@ -117,7 +120,8 @@ public final class AlterTopic {
             request.segmentBytes().orElse(before.segmentBytes()),
             request.compression().orElse(before.compression()),
             request.cleanupPolicy().orElse(before.cleanupPolicy()),
-            request.maxRecordBytes().orElse(before.maxRecordBytes()));
+            request.maxRecordBytes().orElse(before.maxRecordBytes()),
+            request.timestampType().orElse(before.timestampType()));
     int partitions = request.partitions().orElse(topic.partitions());
     Optional<Refusal> badPartitions =
         partitions == topic.partitions()

@@ -10,6 +10,7 @@ import io.ottla.log.batch.Compression;
 import io.ottla.metadata.CleanupPolicy;
 import io.ottla.metadata.MetadataCommand;
 import io.ottla.metadata.MetadataResult;
+import io.ottla.metadata.TimestampType;
 import io.ottla.metadata.Topic;
 import io.ottla.metadata.TopicConfig;
 import java.time.Duration;
@@ -54,7 +55,8 @@ public final class CreateTopic {
       OptionalLong segmentBytes,
       Optional<Compression> compression,
       Optional<CleanupPolicy> cleanupPolicy,
-      OptionalInt maxRecordBytes) {}
+      OptionalInt maxRecordBytes,
+      Optional<TimestampType> timestampType) {}
 
   /** The topic that a request would make. */
   public record Planned(int partitions, TopicConfig config) {}
@@ -100,7 +102,8 @@ public final class CreateTopic {
             request.segmentBytes().orElse(defaults.segmentBytes()),
             request.compression().orElse(defaults.compression()),
             request.cleanupPolicy().orElse(defaults.cleanupPolicy()),
-            request.maxRecordBytes().orElse(defaults.maxRecordBytes()));
+            request.maxRecordBytes().orElse(defaults.maxRecordBytes()),
+            request.timestampType().orElse(defaults.timestampType()));
     Optional<Refusal> bad =
         TopicRules.partitionsRefusal(partitions, deployment.mostTopicPartitions())
             .or(() -> TopicRules.configRefusal(config))

@@ -1,6 +1,7 @@
 package io.ottla.broker.append;
 
 import io.ottla.broker.sequence.SequenceProgress;
+import io.ottla.log.batch.RecordBatch;
 
 /** The outcome of a share. Immutable. */
 public sealed interface AppendOutcome {
@@ -8,8 +9,14 @@ public sealed interface AppendOutcome {
    * The share is on disk at a majority of the replicas, and the leader shows it to readers.
    *
    * @param baseOffset the offset of its first record; the others follow without gaps
+   * @param appendTimeMs the time that all its records got, or {@link RecordBatch#OWN_TIMES}
    */
-  record Appended(long baseOffset) implements AppendOutcome {}
+  record Appended(long baseOffset, long appendTimeMs) implements AppendOutcome {
+    /** Creates the result for records that keep their times. */
+    public Appended(long baseOffset) {
+      this(baseOffset, RecordBatch.OWN_TIMES);
+    }
+  }
 
   /**
    * The share was not appended now, as the partition already has events of its sequence. These may

@@ -122,7 +122,8 @@ public final class PendingAppend extends Queued {
   @Override
   void applied(List<DataResult> results) {
     switch (results.get(commandIndex())) {
-      case DataResult.Appended(long baseOffset) -> settle(new Appended(baseOffset + firstRecord));
+      case DataResult.Appended(long baseOffset, long timeMs) ->
+          settle(new Appended(baseOffset + firstRecord, timeMs));
       case DataResult.NoSuchPartition() ->
           notAppended(Reason.NO_SUCH_PARTITION, "the partition does not exist");
       case DataResult.InvalidBatch() ->

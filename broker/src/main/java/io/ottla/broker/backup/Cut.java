@@ -108,6 +108,7 @@ final class Cut {
         config.compression().text(),
         config.cleanupPolicy().text(),
         config.maxRecordBytes(),
+        config.timestampType().text(),
         ranges);
   }
 

@@ -211,7 +211,8 @@ final class Restoration implements BackupContent, AutoCloseable {
     // Neither retention nor compaction may touch the partition before it is whole.
     PartitionConfig config = PartitionConfig.of(topic.config());
     PartitionConfig untouched =
-        new PartitionConfig(config.segmentBytes(), config.segmentMs(), -1, -1, false);
+        new PartitionConfig(
+            config.segmentBytes(), config.segmentMs(), -1, -1, false, true, config.stamped());
     target()
         .entries()
         .apply(

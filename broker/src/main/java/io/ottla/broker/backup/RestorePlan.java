@@ -9,6 +9,7 @@ import io.ottla.metadata.CleanupPolicy;
 import io.ottla.metadata.MetadataCodec;
 import io.ottla.metadata.MetadataCommand;
 import io.ottla.metadata.Names;
+import io.ottla.metadata.TimestampType;
 import io.ottla.metadata.Topic;
 import io.ottla.metadata.TopicConfig;
 import io.ottla.replication.group.ReplicationGroup;
@@ -113,7 +114,8 @@ record RestorePlan(List<Optional<Topic>> topics) {
             from.segmentBytes(),
             find(Compression.values(), Compression::text, from.compression()),
             find(CleanupPolicy.values(), CleanupPolicy::text, from.cleanupPolicy()),
-            from.maxRecordBytes());
+            from.maxRecordBytes(),
+            find(TimestampType.values(), TimestampType::text, from.timestampType()));
     Optional<TopicConfig.Violation> violation = config.violation();
     if (violation.isPresent() || from.partitions().size() > Topic.MAX_PARTITIONS) {
       throw refused(

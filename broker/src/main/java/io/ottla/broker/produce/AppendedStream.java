@@ -158,7 +158,7 @@ final class AppendedStream implements ProduceStream {
       AppendOutcome outcome = outcomes.get(k);
       boolean goesOn =
           switch (outcome) {
-            case Appended(long baseOffset) -> {
+            case Appended(long baseOffset, _) -> {
               partition.appended(baseOffset);
               yield true;
             }

@@ -11,6 +11,7 @@ import io.ottla.broker.append.Share;
 import io.ottla.broker.produce.ProduceResult.EventResult;
 import io.ottla.broker.sequence.ProducerClaim;
 import io.ottla.broker.sequence.SequenceProgress;
+import io.ottla.log.batch.RecordBatch;
 import io.ottla.metadata.Topic;
 import java.util.ArrayList;
 import java.util.List;
@@ -78,17 +79,20 @@ record ProduceAnswer(
   private List<EventResult> eventResults() {
     long[] nextOffset = new long[topic.partitions()];
     long[] timestamp = new long[topic.partitions()];
+    boolean[] isStamped = new boolean[topic.partitions()];
     EventResult[] failure = new EventResult[topic.partitions()];
     for (int k = 0; k < outcomes.size(); k++) {
       int partition = shares.partitions()[k];
-      timestamp[partition] = timestampMs;
       if (!isAppended(k)) {
         failure[partition] = new EventResult.Failed(partition, refusal(k));
-      } else if (outcomes.get(k) instanceof Appended(long baseOffset)) {
+      } else if (outcomes.get(k) instanceof Appended(long baseOffset, long appendTimeMs)) {
         nextOffset[partition] = baseOffset;
+        isStamped[partition] = appendTimeMs != RecordBatch.OWN_TIMES;
+        timestamp[partition] = isStamped[partition] ? appendTimeMs : timestampMs;
       } else if (outcomes.get(k) instanceof Known(SequenceProgress progress)) {
         nextOffset[partition] = progress.firstOffset();
         timestamp[partition] = progress.timestampMs();
+        isStamped[partition] = topic.config().stamped();
       }
     }
     List<Event> events = shares.events();
@@ -102,7 +106,7 @@ record ProduceAnswer(
               : new EventResult.Committed(
                   partition,
                   nextOffset[partition]++,
-                  own == Event.NO_TIMESTAMP ? timestamp[partition] : own));
+                  isStamped[partition] || own == Event.NO_TIMESTAMP ? timestamp[partition] : own));
     }
     return results;
   }

@@ -13,6 +13,10 @@ package io.ottla.broker.sequence;
 public record ProducerClaim(
     ProducerKey producer, long sequence, Mark before, Mark after, long timestampMs)
     implements Claim {
+  /** Returns this claim for events that got another time. */
+  public ProducerClaim at(long otherTimestampMs) {
+    return new ProducerClaim(producer, sequence, before, after, otherTimestampMs);
+  }
 
   /**
    * The identity of a producer. Immutable.

@@ -56,7 +56,7 @@ import java.util.UUID;
  *         11 forget     long idleBeforeMs
  * mark      long line | long checksum
  * config    long segmentBytes | long segmentMs | long retentionMs | long retentionBytes
- *           | byte compacted
+ *           | byte cleanup policy, plus 16 if records get their entry's time
  * }</pre>
  *
  * The journal's own checksum covers these bytes.
@@ -81,6 +81,9 @@ public final class DataEntry {
   private static final byte RETAINED = 0;
   private static final byte COMPACTED = 1;
   private static final byte COMPACTED_AND_RETAINED = 2;
+
+  /** The bit beside the cleanup policy for {@link PartitionConfig#stamped}. */
+  private static final byte STAMPED = 16;
 
   private static final byte APPEND = 1;
   private static final byte CREATE = 2;
@@ -232,7 +235,9 @@ public final class DataEntry {
   static void writeConfig(PartitionConfig config, ByteBuffer out) {
     out.putLong(config.segmentBytes()).putLong(config.segmentMs());
     out.putLong(config.retentionMs()).putLong(config.retentionBytes());
-    out.put(config.compacted() ? config.retained() ? COMPACTED_AND_RETAINED : COMPACTED : RETAINED);
+    byte cleanup =
+        config.compacted() ? config.retained() ? COMPACTED_AND_RETAINED : COMPACTED : RETAINED;
+    out.put((byte) (cleanup | (config.stamped() ? STAMPED : 0)));
   }
 
   /**
@@ -392,7 +397,8 @@ public final class DataEntry {
     long segmentMs = in.getLong();
     long retentionMs = in.getLong();
     long retentionBytes = in.getLong();
-    byte cleanup = in.get();
+    byte flags = in.get();
+    int cleanup = flags & ~STAMPED;
     if (cleanup < RETAINED || cleanup > COMPACTED_AND_RETAINED) {
       throw new CorruptEntryException("cleanup is unknown: cleanup=" + cleanup);
     }
@@ -402,7 +408,8 @@ public final class DataEntry {
         retentionMs,
         retentionBytes,
         cleanup != RETAINED,
-        cleanup != COMPACTED);
+        cleanup != COMPACTED,
+        (flags & STAMPED) != 0);
   }
 
   private static String text(ByteBuffer in) throws CorruptEntryException {

@@ -1,6 +1,7 @@
 package io.ottla.broker.store;
 
 import io.ottla.broker.sequence.SequenceProgress;
+import io.ottla.log.batch.RecordBatch;
 
 /** The result of one {@link DataCommand}, which is the same on every replica. Immutable. */
 public sealed interface DataResult {
@@ -8,8 +9,14 @@ public sealed interface DataResult {
    * The batch was appended.
    *
    * @param baseOffset the offset of the batch's first record
+   * @param appendTimeMs the time that all its records got, or {@link RecordBatch#OWN_TIMES}
    */
-  record Appended(long baseOffset) implements DataResult {}
+  record Appended(long baseOffset, long appendTimeMs) implements DataResult {
+    /** Creates the result for records that keep their times. */
+    public Appended(long baseOffset) {
+      this(baseOffset, RecordBatch.OWN_TIMES);
+    }
+  }
 
   /** The command was carried out, now or earlier. */
   record Done() implements DataResult {}

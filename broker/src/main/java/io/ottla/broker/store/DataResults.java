@@ -26,7 +26,7 @@ import java.util.List;
  *
  * <pre>{@code
  * byte version = 1 | int count | count × (byte kind | rest)            big-endian
- * rest of   1 appended          long baseOffset
+ * rest of   1 appended          long baseOffset | long appendTimeMs
  *           2 done, 3 no such partition, 4 invalid batch, 5 not compacted,
  *           7 sequence too old, 8 producer expired, 10 appended before,
  *           11 sequence gap, 12 producer fenced                             –
@@ -64,7 +64,8 @@ public final class DataResults {
     out.put(VERSION).putInt(results.size());
     for (DataResult result : results) {
       switch (result) {
-        case Appended(long baseOffset) -> out.put(APPENDED).putLong(baseOffset);
+        case Appended(long baseOffset, long timeMs) ->
+            out.put(APPENDED).putLong(baseOffset).putLong(timeMs);
         case Done() -> out.put(DONE);
         case NoSuchPartition() -> out.put(NO_SUCH_PARTITION);
         case InvalidBatch() -> out.put(INVALID_BATCH);
@@ -97,7 +98,7 @@ public final class DataResults {
         byte kind = in.get();
         results.add(
             switch (kind) {
-              case APPENDED -> new Appended(in.getLong());
+              case APPENDED -> new Appended(in.getLong(), in.getLong());
               case DONE -> new Done();
               case NO_SUCH_PARTITION -> new NoSuchPartition();
               case INVALID_BATCH -> new InvalidBatch();

@@ -15,6 +15,7 @@ import java.time.Duration;
  * @param compacted whether only the newest record of each key must be kept
  * @param retained whether records are removed by age and size. If not, {@code retentionMs} and
  *     {@code retentionBytes} have no effect.
+ * @param stamped whether appended records get the time of their entry
  */
 public record PartitionConfig(
     long segmentBytes,
@@ -22,7 +23,8 @@ public record PartitionConfig(
     long retentionMs,
     long retentionBytes,
     boolean compacted,
-    boolean retained) {
+    boolean retained,
+    boolean stamped) {
   private static final long LONGEST_SEGMENT_MS = Duration.ofDays(7).toMillis();
   private static final long SHORTEST_SEGMENT_MS = 1_000;
 
@@ -64,7 +66,19 @@ public record PartitionConfig(
         retentionMs,
         config.retentionBytes(),
         config.compacted(),
-        config.retained());
+        config.retained(),
+        config.stamped());
+  }
+
+  /** Creates a configuration by which records keep their times. */
+  public PartitionConfig(
+      long segmentBytes,
+      long segmentMs,
+      long retentionMs,
+      long retentionBytes,
+      boolean compacted,
+      boolean retained) {
+    this(segmentBytes, segmentMs, retentionMs, retentionBytes, compacted, retained, false);
   }
 
   /**

@@ -19,6 +19,7 @@ import io.ottla.disk.Disk;
 import io.ottla.groups.state.GroupTable;
 import io.ottla.groups.state.GroupView;
 import io.ottla.log.PartitionLog;
+import io.ottla.log.batch.BatchPatch;
 import io.ottla.log.batch.CorruptBatchException;
 import io.ottla.log.batch.RecordBatch;
 import io.ottla.log.batch.StoredRecord;
@@ -291,14 +292,19 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
     if (refusal != null) {
       return refusal;
     }
-    long baseOffset =
-        replica.log().append(append.batch(), (int) entry.term(), entry.appendTimeMs());
+    boolean isStamped = replica.config().stamped();
+    ByteBuffer bytes =
+        isStamped
+            ? BatchPatch.withAppendTime(append.batch(), entry.appendTimeMs())
+            : append.batch();
+    long baseOffset = replica.log().append(bytes, (int) entry.term(), entry.appendTimeMs());
     producers.appended(replica, append.claim(), batch, baseOffset, entry.appendTimeMs());
     if (replica.topicName().equals(Names.CONSUMER_OFFSETS)) {
       applyToGroups(batch);
     }
     listener.appended(append.topicId(), append.partition(), replica.endOffset());
-    return new DataResult.Appended(baseOffset);
+    return new DataResult.Appended(
+        baseOffset, isStamped ? entry.appendTimeMs() : RecordBatch.OWN_TIMES);
   }
 
   private void applyToGroups(RecordBatch batch) throws IOException {

@@ -89,7 +89,13 @@ final class StoreProducers {
     switch (claim.orElse(null)) {
       case null -> {}
       case ProducerClaim ofRequest ->
-          replica.producers().appended(ofRequest, baseOffset, batch.recordCount(), nowMs);
+          replica
+              .producers()
+              .appended(
+                  replica.config().stamped() ? ofRequest.at(nowMs) : ofRequest,
+                  baseOffset,
+                  batch.recordCount(),
+                  nowMs);
       case Claim.OfBatch _ ->
           replica.kafkaProducers().appended(BatchSequence.of(batch), baseOffset, nowMs);
     }

@@ -432,7 +432,7 @@ class AccumulatorTest {
       for (Told one : told) {
         List<String> log = group.values.get(new PartitionId(TOPIC, one.partition()));
         switch (one.outcome()) {
-          case Appended(long baseOffset) -> {
+          case Appended(long baseOffset, _) -> {
             int from = (int) baseOffset;
             assertThat(log.subList(from, from + one.values().size()))
                 .as("seed %d", seed)

@@ -22,6 +22,7 @@ import io.ottla.log.batch.RecordBatch;
 import io.ottla.log.batch.RecordBatches;
 import io.ottla.log.batch.StoredRecord;
 import io.ottla.metadata.CleanupPolicy;
+import io.ottla.metadata.TimestampType;
 import io.ottla.metadata.Topic;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -66,6 +67,11 @@ final class BackupScene implements AutoCloseable {
   }
 
   void createTopic(String cluster, String name, int partitions, CleanupPolicy policy) {
+    createTopic(cluster, name, partitions, policy, TimestampType.CREATE_TIME);
+  }
+
+  void createTopic(
+      String cluster, String name, int partitions, CleanupPolicy policy, TimestampType times) {
     value(
         use.createTopic()
             .create(
@@ -78,7 +84,8 @@ final class BackupScene implements AutoCloseable {
                     OptionalLong.of(2048),
                     Optional.of(Compression.LZ4),
                     Optional.of(policy),
-                    OptionalInt.empty())));
+                    OptionalInt.empty(),
+                    Optional.of(times))));
   }
 
   /** Publishes one event, which is acked. */
@@ -163,6 +170,12 @@ final class BackupScene implements AutoCloseable {
       }
     }
     return events;
+  }
+
+  long firstAppendTimeMs(String cluster, String name) throws IOException {
+    Topic topic = cluster(cluster).view().topic(name).orElseThrow();
+    var read = (PartitionRead.Batches) reader(cluster, topic, 0).read(topic.id(), 0, 0, 1);
+    return RecordBatch.wrap(read.bytes()).appendTimeMs();
   }
 
   PartitionReader.Range range(String cluster, String name, int partition) {

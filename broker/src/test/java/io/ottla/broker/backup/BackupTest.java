@@ -21,6 +21,7 @@ import io.ottla.broker.store.DataCommand;
 import io.ottla.groups.classic.ClassicRequest.Caller;
 import io.ottla.groups.classic.ClassicRequest.NamedPartition;
 import io.ottla.metadata.CleanupPolicy;
+import io.ottla.metadata.TimestampType;
 import io.ottla.metadata.Topic;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -236,6 +237,21 @@ class BackupTest {
 
       Topic restored = scene.cluster("c1").view().topic("t").orElseThrow();
       assertThat(restored.groupOfPartition()).isEqualTo(before.groupOfPartition());
+    }
+  }
+
+  @Test
+  void timesOfAppendingAndTheirSettingComeBack() throws Exception {
+    try (var scene = new BackupScene(data)) {
+      scene.deployment.createCluster("c1", 1);
+      scene.createTopic("c1", "t", 1, CleanupPolicy.DELETE, TimestampType.LOG_APPEND_TIME);
+      scene.publish("c1", "t", "k", "v");
+      long timeMs = scene.firstAppendTimeMs("c1", "t");
+
+      value(scene.restore(scene.backup("c1"), "c2"));
+
+      assertThat(scene.firstAppendTimeMs("c2", "t")).isPositive().isEqualTo(timeMs);
+      assertThat(scene.cluster("c2").view().topic("t").orElseThrow().config().stamped()).isTrue();
     }
   }
 

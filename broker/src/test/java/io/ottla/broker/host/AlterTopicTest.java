@@ -120,6 +120,7 @@ class AlterTopicTest {
         OptionalLong.empty(),
         Optional.empty(),
         Optional.empty(),
-        maxRecordBytes);
+        maxRecordBytes,
+        Optional.empty());
   }
 }

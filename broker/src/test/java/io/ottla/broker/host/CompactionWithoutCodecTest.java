@@ -176,7 +176,8 @@ class CompactionWithoutCodecTest {
                     OptionalLong.of(1024),
                     Optional.of(codec),
                     Optional.of(CleanupPolicy.COMPACT),
-                    OptionalInt.empty())));
+                    OptionalInt.empty(),
+                    Optional.empty())));
   }
 
   private static void publish(TestDeployment deployment, String topic) {

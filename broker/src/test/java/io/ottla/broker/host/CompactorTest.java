@@ -283,7 +283,8 @@ class CompactorTest {
                     OptionalLong.of(1024),
                     Optional.of(Compression.LZ4),
                     Optional.of(policy),
-                    OptionalInt.empty())));
+                    OptionalInt.empty(),
+                    Optional.empty())));
   }
 
   private static Answer<TopicDescription> alter(TestDeployment deployment, CleanupPolicy policy) {
@@ -298,7 +299,8 @@ class CompactorTest {
                 OptionalLong.empty(),
                 Optional.empty(),
                 Optional.of(policy),
-                OptionalInt.empty()));
+                OptionalInt.empty(),
+                Optional.empty()));
   }
 
   private static Cluster cluster(TestDeployment deployment) {

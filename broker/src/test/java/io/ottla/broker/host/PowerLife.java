@@ -173,7 +173,8 @@ final class PowerLife {
                     OptionalLong.of(4_096),
                     Optional.empty(),
                     Optional.of(policy),
-                    OptionalInt.empty())));
+                    OptionalInt.empty(),
+                    Optional.empty())));
   }
 
   static Cluster cluster(TestDeployment deployment) {

@@ -180,7 +180,8 @@ public final class TestDeployment implements AutoCloseable {
         OptionalLong.empty(),
         Optional.empty(),
         Optional.empty(),
-        OptionalInt.empty());
+        OptionalInt.empty(),
+        Optional.empty());
   }
 
   /** The value, or the refusal as a failure. */

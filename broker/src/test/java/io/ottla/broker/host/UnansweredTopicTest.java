@@ -61,7 +61,8 @@ class UnansweredTopicTest {
                     request.segmentBytes(),
                     request.compression(),
                     request.cleanupPolicy(),
-                    request.maxRecordBytes()));
+                    request.maxRecordBytes(),
+                    Optional.empty()));
       }
     }
 

@@ -70,6 +70,17 @@ public final class Names {
     }
   }
 
+  /** The sources of the times of a topic's events. */
+  public static final class TimestampTypes implements Iterable<String> {
+    /** The constructor that picocli calls. */
+    public TimestampTypes() {}
+
+    @Override
+    public Iterator<String> iterator() {
+      return List.of("create_time", "log_append_time").iterator();
+    }
+  }
+
   /** The policies by which a topic's old events are removed. */
   public static final class CleanupPolicies implements Iterable<String> {
     /** The constructor that picocli calls. */

@@ -20,6 +20,7 @@ public final class ServerWords {
     TYPED.put("\"compression\"", "--compression");
     TYPED.put("\"cleanup_policy\"", "--cleanup-policy");
     TYPED.put("\"max_record_bytes\"", "--max-record-bytes");
+    TYPED.put("\"timestamp_type\"", "--timestamp-type");
     TYPED.put("\"log_directory\"", "--log-directory");
     TYPED.put("\"kafka_port\"", "--kafka-port");
     TYPED.put("\"cluster\"", "--cluster");

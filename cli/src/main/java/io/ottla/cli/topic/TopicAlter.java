@@ -66,6 +66,13 @@ public final class TopicAlter extends AdminCommand {
       description = "The largest event from now on.")
   private @Nullable Integer maxRecordBytes;
 
+  @Option(
+      names = "--timestamp-type",
+      paramLabel = "TYPE",
+      completionCandidates = Names.TimestampTypes.class,
+      description = "create_time or log_append_time, of what comes from now on.")
+  private @Nullable String timestampType;
+
   @Mixin private ClusterOption cluster;
 
   /** A command that reads from and writes to that console. */
@@ -83,7 +90,8 @@ public final class TopicAlter extends AdminCommand {
             segmentBytes,
             compression,
             cleanupPolicy,
-            maxRecordBytes);
+            maxRecordBytes,
+            timestampType);
     if (changes.equals(new TopicChanges(null, null, null, null))) {
       throw CommandFailure.usage("say what is to change about " + name);
     }

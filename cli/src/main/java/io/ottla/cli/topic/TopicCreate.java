@@ -66,6 +66,15 @@ public final class TopicCreate extends AdminCommand {
       description = "At most 3 MiB. Default: 1 MiB.")
   private @Nullable Integer maxRecordBytes;
 
+  @Option(
+      names = "--timestamp-type",
+      paramLabel = "TYPE",
+      completionCandidates = Names.TimestampTypes.class,
+      description =
+          "create_time: events keep their own time; log_append_time: they get the server's."
+              + " Default: create_time.")
+  private @Nullable String timestampType;
+
   @Mixin private ClusterOption cluster;
 
   /** A command that reads from and writes to that console. */
@@ -86,7 +95,8 @@ public final class TopicCreate extends AdminCommand {
                 segmentBytes,
                 compression,
                 cleanupPolicy,
-                maxRecordBytes));
+                maxRecordBytes,
+                timestampType));
     if (json()) {
       console().line(topic.json());
     } else {

@@ -33,8 +33,8 @@ final class TopicTables {
   static void describe(Console console, TopicDescription topic) {
     list(console, List.of(topic));
     console.line("");
-    new Table("SEGMENT BYTES", "MAX RECORD BYTES", "CREATED")
-        .row(topic.segmentBytes(), topic.maxRecordBytes(), topic.createdAt())
+    new Table("SEGMENT BYTES", "MAX RECORD BYTES", "TIMESTAMPS", "CREATED")
+        .row(topic.segmentBytes(), topic.maxRecordBytes(), topic.timestampType(), topic.createdAt())
         .print(console);
     console.line("");
     Table table = new Table("PARTITION", "LEADER", "REPLICAS", "START", "END", "BYTES");

@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param compression the compression of records: none, gzip, snappy, lz4 or zstd
  * @param cleanupPolicy the cleanup policy: delete or compact
  * @param maxRecordBytes the largest size of a record
+ * @param timestampType the time of records: create_time keeps their own, log_append_time gives them
+ *     that of their append
  */
 public record NewTopic(
     String name,
@@ -27,7 +29,8 @@ public record NewTopic(
     @Nullable Long segmentBytes,
     @Nullable String compression,
     @Nullable String cleanupPolicy,
-    @Nullable Integer maxRecordBytes) {
+    @Nullable Integer maxRecordBytes,
+    @Nullable String timestampType) {
   /** Checks that there is a name. */
   public NewTopic {
     Objects.requireNonNull(name, "name");
@@ -42,7 +45,7 @@ public record NewTopic(
    * @return the settings of the topic
    */
   public static NewTopic of(String name, @Nullable String cluster, @Nullable Integer partitions) {
-    return new NewTopic(name, cluster, partitions, null, null, null, null, null, null);
+    return new NewTopic(name, cluster, partitions, null, null, null, null, null, null, null);
   }
 
   /** Returns the settings as the server reads them. */
@@ -57,6 +60,7 @@ public record NewTopic(
     document.put("compression", compression);
     document.put("cleanup_policy", cleanupPolicy);
     document.put("max_record_bytes", maxRecordBytes);
+    document.put("timestamp_type", timestampType);
     document.values().removeIf(Objects::isNull);
     return document;
   }

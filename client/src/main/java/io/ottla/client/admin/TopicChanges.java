@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param compression the compression of records from now on
  * @param cleanupPolicy the cleanup policy: delete, compact or compact,delete
  * @param maxRecordBytes the size of the largest record from now on
+ * @param timestampType the time of records: create_time keeps their own, log_append_time gives them
+ *     that of their append
  */
 public record TopicChanges(
     @Nullable Integer partitions,
@@ -22,7 +24,8 @@ public record TopicChanges(
     @Nullable Long segmentBytes,
     @Nullable String compression,
     @Nullable String cleanupPolicy,
-    @Nullable Integer maxRecordBytes) {
+    @Nullable Integer maxRecordBytes,
+    @Nullable String timestampType) {
 
   /**
    * Creates changes that leave all other settings as they are.
@@ -37,7 +40,7 @@ public record TopicChanges(
       @Nullable Double retentionHours,
       @Nullable Long retentionBytes,
       @Nullable String compression) {
-    this(partitions, retentionHours, retentionBytes, null, compression, null, null);
+    this(partitions, retentionHours, retentionBytes, null, compression, null, null, null);
   }
 
   /** Returns the changes as the server reads them. */
@@ -50,6 +53,7 @@ public record TopicChanges(
     document.put("compression", compression);
     document.put("cleanup_policy", cleanupPolicy);
     document.put("max_record_bytes", maxRecordBytes);
+    document.put("timestamp_type", timestampType);
     return document;
   }
 }

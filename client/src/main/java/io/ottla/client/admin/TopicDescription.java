@@ -2,6 +2,7 @@ package io.ottla.client.admin;
 
 import io.ottla.client.wire.Fields;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * A topic as the server describes it. Immutable.
@@ -17,6 +18,7 @@ import java.util.List;
  * @param compression the compression of records
  * @param cleanupPolicy {@code delete} or {@code compact}
  * @param maxRecordBytes the largest size of a record
+ * @param timestampType {@code create_time} or {@code log_append_time}
  * @param createdAt the time of creation in ISO format
  * @param partitions the partitions by number
  * @param json the server's own document
@@ -32,6 +34,7 @@ public record TopicDescription(
     String compression,
     String cleanupPolicy,
     int maxRecordBytes,
+    String timestampType,
     String createdAt,
     List<PartitionDescription> partitions,
     String json) {
@@ -48,6 +51,7 @@ public record TopicDescription(
         fields.text("compression"),
         fields.text("cleanup_policy"),
         fields.integer("max_record_bytes"),
+        Objects.requireNonNullElse(fields.optionalText("timestamp_type"), "create_time"),
         fields.text("created_at"),
         fields.objects("partitions", PartitionDescription::of),
         fields.json());

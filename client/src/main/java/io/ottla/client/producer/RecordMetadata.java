@@ -6,6 +6,7 @@ package io.ottla.client.producer;
  * @param topic the topic's name
  * @param partition the partition's number
  * @param offset the record's number in its partition
- * @param timestamp the record's time in milliseconds since 1970
+ * @param timestamp the time with which the record was sent, in milliseconds since 1970. A topic
+ *     with {@code log_append_time} stores another one
  */
 public record RecordMetadata(String topic, int partition, long offset, long timestamp) {}

@@ -158,14 +158,15 @@ class OttlaAdminTest {
   void aTopicIsMadeWithEverythingThatIsGiven() {
     server.answer("POST /topic", 201, TOPIC);
 
-    admin.createTopic(new NewTopic("liked", "c1", 3, -1.0, 1L, 2L, "zstd", "compact", 4));
+    admin.createTopic(
+        new NewTopic("liked", "c1", 3, -1.0, 1L, 2L, "zstd", "compact", 4, "log_append_time"));
 
     assertThat(body())
         .isEqualTo(
             """
             {"name":"liked","cluster":"c1","partitions":3,"retention_policies":-1.0,\
             "retention_bytes":1,"segment_bytes":2,"compression":"zstd",\
-            "cleanup_policy":"compact","max_record_bytes":4}\
+            "cleanup_policy":"compact","max_record_bytes":4,"timestamp_type":"log_append_time"}\
             """);
   }
 
@@ -200,7 +201,8 @@ class OttlaAdminTest {
   void aTopicIsAltered() {
     server.answer("PATCH /topic/liked", 200, TOPIC);
 
-    admin.alterTopic("c1", "liked", new TopicChanges(6, null, 1000L, 2048L, "none", "compact", 77));
+    admin.alterTopic(
+        "c1", "liked", new TopicChanges(6, null, 1000L, 2048L, "none", "compact", 77, null));
 
     assertThat(body())
         .isEqualTo(

@@ -24,7 +24,8 @@ public final class PatchTopic implements RequestHandler {
                   "segment_bytes",
                   "compression",
                   "cleanup_policy",
-                  "max_record_bytes"))
+                  "max_record_bytes",
+                  "timestamp_type"))
           .and(TopicFields.RETENTION);
 
   private final Function<AlterTopic.Request, Answer<TopicDescription>> alter;
@@ -47,7 +48,8 @@ public final class PatchTopic implements RequestHandler {
             TopicFields.segmentBytes(fields),
             TopicFields.compression(fields),
             TopicFields.cleanupPolicy(fields),
-            TopicFields.maxRecordBytes(fields));
+            TopicFields.maxRecordBytes(fields),
+            TopicFields.timestampType(fields));
     return Reply.json(200, TopicJson.of(RequestHandler.valueOf(alter.apply(wanted))));
   }
 }

@@ -25,7 +25,8 @@ public final class PostTopic implements RequestHandler {
                   "segment_bytes",
                   "compression",
                   "cleanup_policy",
-                  "max_record_bytes"))
+                  "max_record_bytes",
+                  "timestamp_type"))
           .and(TopicFields.RETENTION);
 
   private final Function<CreateTopic.Request, Answer<TopicDescription>> create;
@@ -48,7 +49,8 @@ public final class PostTopic implements RequestHandler {
             TopicFields.segmentBytes(fields),
             TopicFields.compression(fields),
             TopicFields.cleanupPolicy(fields),
-            TopicFields.maxRecordBytes(fields));
+            TopicFields.maxRecordBytes(fields),
+            TopicFields.timestampType(fields));
     return Reply.json(201, TopicJson.of(RequestHandler.valueOf(create.apply(wanted))));
   }
 }

@@ -6,6 +6,7 @@ import io.ottla.http.form.Fields;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.log.batch.Compression;
 import io.ottla.metadata.CleanupPolicy;
+import io.ottla.metadata.TimestampType;
 import io.ottla.metadata.Topic;
 import io.ottla.metadata.TopicConfig;
 import java.util.Arrays;
@@ -78,6 +79,10 @@ public final class TopicFields {
 
   static Optional<Compression> compression(Fields fields) throws InvalidJsonException {
     return oneOf(fields, "compression", Compression.values(), Compression::text);
+  }
+
+  static Optional<TimestampType> timestampType(Fields fields) throws InvalidJsonException {
+    return oneOf(fields, "timestamp_type", TimestampType.values(), TimestampType::text);
   }
 
   static Optional<CleanupPolicy> cleanupPolicy(Fields fields) throws InvalidJsonException {

@@ -22,6 +22,7 @@ record TopicJson(
     String compression,
     String cleanupPolicy,
     int maxRecordBytes,
+    String timestampType,
     Instant createdAt,
     List<PartitionJson> partitions) {
 
@@ -42,6 +43,7 @@ record TopicJson(
         config.compression().text(),
         config.cleanupPolicy().text(),
         config.maxRecordBytes(),
+        config.timestampType().text(),
         Instant.ofEpochMilli(topic.createdAtMs()),
         PartitionJson.withReplicas(topic));
   }

@@ -2712,6 +2712,7 @@ components:
           minimum: 1
           maximum: 3145728
           default: 1048576
+        timestamp_type: {$ref: '#/components/schemas/TimestampType', default: create_time}
 
     TopicChange:
       type: object
@@ -2734,8 +2735,14 @@ components:
           type: string
           enum: [delete, compact, 'compact,delete', 'delete,compact']
         max_record_bytes: {description: 'The largest key, value and headers of an event together', type: integer, minimum: 1, maximum: 3145728}
+        timestamp_type: {$ref: '#/components/schemas/TimestampType'}
 
     Compression: {type: string, enum: [none, gzip, snappy, lz4, zstd]}
+
+    TimestampType:
+      description: With `create_time`, an event keeps its own `timestamp`. With `log_append_time`, it gets the time at which it is appended
+      type: string
+      enum: [create_time, log_append_time]
 
     Topic:
       type: object
@@ -2753,6 +2760,7 @@ components:
         - compression
         - cleanup_policy
         - max_record_bytes
+        - timestamp_type
         - created_at
         - partitions
       properties:
@@ -2769,6 +2777,7 @@ components:
         compression: {$ref: '#/components/schemas/Compression'}
         cleanup_policy: {type: string, enum: [delete, compact, 'compact,delete']}
         max_record_bytes: {type: integer}
+        timestamp_type: {$ref: '#/components/schemas/TimestampType'}
         created_at: {type: string, format: date-time}
         partitions: {type: array, items: {$ref: '#/components/schemas/Partition'}}
 

@@ -285,7 +285,8 @@ class DocumentsTest {
             {"topics":[{"topic_id":"00000000-0000-0001-0000-000000000002","name":"liked","cluster":"c1",\
             "internal":false,"num_partitions":1,"retention_policies":-1,"retention_hours":-1,\
             "retention_ms":-1,"retention_bytes":-1,"segment_bytes":1048576,"compression":"zstd",\
-            "cleanup_policy":"compact,delete","max_record_bytes":1000,"created_at":"2025-10-09T08:53:20Z",\
+            "cleanup_policy":"compact,delete","max_record_bytes":1000,\
+            "timestamp_type":"create_time","created_at":"2025-10-09T08:53:20Z",\
             "partitions":[{"partition":0,"leader":null,"replicas":[1,2],"start_offset":3,\
             "end_offset":1099511627776,"replica_details":[{"broker":1,\
             "directory":"c1/broker-1/topics/liked-0","start_offset":3,"end_offset":9,"size_bytes":1024}]}]},\
@@ -293,7 +294,8 @@ class DocumentsTest {
             "internal":false,"num_partitions":1,"retention_policies":2.7777777777777776E-7,\
             "retention_hours":2.7777777777777776E-7,"retention_ms":1,"retention_bytes":-1,\
             "segment_bytes":1048576,"compression":"zstd","cleanup_policy":"compact,delete",\
-            "max_record_bytes":1000,"created_at":"2025-10-09T08:53:20Z","partitions":[{"partition":0,\
+            "max_record_bytes":1000,\
+            "timestamp_type":"create_time","created_at":"2025-10-09T08:53:20Z","partitions":[{"partition":0,\
             "leader":1,"replicas":[1,2],"start_offset":3,"end_offset":1099511627776,\
             "replica_details":[{"broker":1,"directory":"c1/broker-1/topics/liked-0","start_offset":3,\
             "end_offset":9,"size_bytes":1024}]}]}]}
@@ -305,7 +307,8 @@ class DocumentsTest {
             {"topic_id":"00000000-0000-0001-0000-000000000002","name":"liked","cluster":"c1",\
             "internal":false,"num_partitions":1,"retention_policies":168,"retention_hours":168,\
             "retention_ms":604800000,"retention_bytes":-1,"segment_bytes":1048576,"compression":"zstd",\
-            "cleanup_policy":"compact,delete","max_record_bytes":1000,"created_at":"2025-10-09T08:53:20Z",\
+            "cleanup_policy":"compact,delete","max_record_bytes":1000,\
+            "timestamp_type":"create_time","created_at":"2025-10-09T08:53:20Z",\
             "partitions":[{"partition":0,"leader":1,"replicas":[1,2],"start_offset":3,\
             "end_offset":1099511627776,"replica_details":[{"broker":1,\
             "directory":"c1/broker-1/topics/liked-0","start_offset":3,"end_offset":9,"size_bytes":1024}]}]}

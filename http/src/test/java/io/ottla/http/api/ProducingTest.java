@@ -44,6 +44,33 @@ class ProducingTest {
     return api.post("/producer", "{\"name\":\"web-1\"}").ok(201).get("producer_id").asLong();
   }
 
+  @Test
+  void aTopicWithTheTimeOfAppendingAnswersItAlsoToARetry() {
+    JsonNode topic =
+        api.post(
+                "/topic",
+                "{\"name\":\"timed\",\"partitions\":1,\"timestamp_type\":\"log_append_time\"}")
+            .ok(201);
+    String event =
+        "{\"topic\":\"timed\",\"value\":1,\"timestamp\":5,\"producer_id\":"
+            + producer()
+            + ",\"sequence\":0}";
+    long beforeMs = System.currentTimeMillis();
+
+    JsonNode first = api.post("/events", event).ok(201);
+    JsonNode again = api.post("/events", event).ok(201);
+    api.send("PATCH", "/topic/timed", "{\"timestamp_type\":\"create_time\"}").ok(200);
+    JsonNode own = api.post("/events", "{\"topic\":\"timed\",\"value\":2,\"timestamp\":5}").ok(201);
+
+    assertThat(topic.get("timestamp_type").asString()).isEqualTo("log_append_time");
+    assertThat(first.get("timestamp").asLong()).isBetween(beforeMs, System.currentTimeMillis());
+    assertThat(again).isEqualTo(first);
+    assertThat(own.get("timestamp").asLong()).isEqualTo(5);
+    assertThat(api.get("/events?topic=timed&partition=0&offset=0").ok(200).get("events"))
+        .extracting(each -> each.get("timestamp").asLong())
+        .containsExactly(first.get("timestamp").asLong(), 5L);
+  }
+
   private static long events(String topic) {
     long count = 0;
     for (JsonNode partition : api.get("/topic/" + topic).ok(200).get("partitions")) {

@@ -87,7 +87,8 @@ public final class FirstUse {
             OptionalLong.empty(),
             Optional.empty(),
             Optional.empty(),
-            OptionalInt.empty());
+            OptionalInt.empty(),
+            Optional.empty());
     return switch (call.client().useCases().createTopic().create(request)) {
       case Answer.Ok<TopicDescription> _ -> {
         LOG.info(

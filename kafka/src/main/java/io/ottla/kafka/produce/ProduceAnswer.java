@@ -9,12 +9,17 @@ import io.ottla.broker.append.AppendOutcome.Repeated;
 import io.ottla.broker.append.AppendOutcome.Unknown;
 import io.ottla.broker.produce.AppendBatches.Batch;
 import io.ottla.broker.serve.BrokerEndpoint;
+import io.ottla.broker.store.PartitionRead;
+import io.ottla.broker.store.PartitionReader;
 import io.ottla.broker.store.PartitionReader.Range;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Reply;
 import io.ottla.kafka.request.Seat;
+import io.ottla.log.batch.RecordBatch;
+import io.ottla.log.batch.RecordBatches;
 import io.ottla.metadata.Topic;
 import io.ottla.replication.group.ReplicationGroup.Leadership;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -110,8 +115,10 @@ final class ProduceAnswer {
       PartitionProduceResponse response = awaited.get(i).response();
       startOffset(batch).ifPresent(response::setLogStartOffset);
       switch (outcomes.get(i)) {
-        case Appended(long baseOffset) -> response.setBaseOffset(baseOffset);
-        case Repeated(long baseOffset) -> response.setBaseOffset(baseOffset);
+        case Appended(long baseOffset, long timeMs) ->
+            response.setBaseOffset(baseOffset).setLogAppendTimeMs(timeMs);
+        case Repeated(long baseOffset) ->
+            response.setBaseOffset(baseOffset).setLogAppendTimeMs(appendTimeMs(batch, baseOffset));
         case Known known -> throw new IllegalStateException("not the answer to a batch: " + known);
         case NotAppended(Reason reason, String detail) ->
             fail(response, errorOf(reason, batch.topic(), awaited.get(i).ofGap()), detail);
@@ -141,6 +148,25 @@ final class ProduceAnswer {
         .ledHere()
         .flatMap(led -> led.reader().range(batch.topic().id(), batch.partition()))
         .map(Range::startOffset);
+  }
+
+  /** Returns the time that a repeated batch got when it was appended, if it can still be read. */
+  private long appendTimeMs(Batch batch, long baseOffset) {
+    Optional<PartitionReader> reader = seat.cluster().dataGroup(group(batch)).anyReader();
+    if (!batch.topic().config().stamped() || reader.isEmpty()) {
+      return RecordBatch.OWN_TIMES;
+    }
+    try {
+      if (reader.get().read(batch.topic().id(), batch.partition(), baseOffset, 1)
+              instanceof PartitionRead.Batches read
+          && read.bytes().hasRemaining()) {
+        return RecordBatches.in(read.bytes()).iterator().next().appendTimeMs();
+      }
+      return RecordBatch.OWN_TIMES;
+    } catch (IOException e) {
+      return RecordBatch
+          .OWN_TIMES; // the batch is appended all the same, and the client must learn that
+    }
   }
 
   private Errors errorOf(Reason reason, Topic topic, Errors ofGap) {

@@ -152,7 +152,8 @@ final class CreateTopics implements Handler<CreateTopicsRequestData> {
             OptionalLong.of(config.segmentBytes()),
             Optional.of(config.compression()),
             Optional.of(config.cleanupPolicy()),
-            OptionalInt.of(config.maxRecordBytes()));
+            OptionalInt.of(config.maxRecordBytes()),
+            Optional.of(config.timestampType()));
     if (call.body().validateOnly()) {
       return createTopic
           .check(request)

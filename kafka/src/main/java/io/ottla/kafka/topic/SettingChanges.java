@@ -91,7 +91,8 @@ final class SettingChanges {
             Optional.of(wanted.cleanupPolicy()).filter(p -> p != present.cleanupPolicy()),
             wanted.maxRecordBytes() == present.maxRecordBytes()
                 ? OptionalInt.empty()
-                : OptionalInt.of(wanted.maxRecordBytes()));
+                : OptionalInt.of(wanted.maxRecordBytes()),
+            Optional.of(wanted.timestampType()).filter(type -> type != present.timestampType()));
     return isTrial || wanted.equals(present)
         ? alterTopic.check(request)
         : alterTopic.alter(request).then(altered -> Answer.ok(Done.DONE));

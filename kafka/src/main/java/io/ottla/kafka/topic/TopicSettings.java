@@ -9,6 +9,7 @@ import io.ottla.kafka.topic.TopicSetting.Change;
 import io.ottla.kafka.topic.TopicSetting.Shown;
 import io.ottla.log.batch.Compression;
 import io.ottla.metadata.CleanupPolicy;
+import io.ottla.metadata.TimestampType;
 import io.ottla.metadata.TopicConfig;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -35,6 +36,9 @@ final class TopicSettings {
 
   /** The time for which a partition keeps the tombstones of removed keys, at least. */
   private static final long TOMBSTONES_MS = TimeUnit.DAYS.toMillis(1);
+
+  private static final String CREATE_TIME = "CreateTime";
+  private static final String LOG_APPEND_TIME = "LogAppendTime";
 
   private static final String NO_EFFECT = " Other values are accepted and have no effect.";
 
@@ -85,7 +89,14 @@ final class TopicSettings {
                 TopicSettings::withSegmentBytes,
                 true,
                 "The size at which a partition begins its next file."),
-            always("message.timestamp.type", SettingType.STRING, "CreateTime"),
+            new TopicSetting(
+                "message.timestamp.type",
+                SettingType.STRING,
+                shown -> shown.config().stamped() ? LOG_APPEND_TIME : CREATE_TIME,
+                TopicSettings::withTimestampType,
+                true,
+                "CreateTime keeps the time that a producer gives; LogAppendTime replaces it by the"
+                    + " leader's."),
             always("unclean.leader.election.enable", SettingType.BOOLEAN, "false"),
             always("remote.storage.enable", SettingType.BOOLEAN, "false"),
             usually("local.retention.ms", SettingType.LONG, "-2"),
@@ -212,6 +223,16 @@ final class TopicSettings {
         TopicSetting.bad("cleanup.policy", "must be delete, compact, or compact,delete"));
   }
 
+  private static Answer<TopicConfig> withTimestampType(TopicConfig before, String value) {
+    return switch (value) {
+      case CREATE_TIME -> Answer.ok(before.withTimestampType(TimestampType.CREATE_TIME));
+      case LOG_APPEND_TIME -> Answer.ok(before.withTimestampType(TimestampType.LOG_APPEND_TIME));
+      default ->
+          Answer.refused(
+              TopicSetting.bad("message.timestamp.type", "must be CreateTime or LogAppendTime"));
+    };
+  }
+
   private static String textOf(Compression compression) {
     return compression == Compression.NONE ? UNCOMPRESSED : compression.text();
   }
@@ -236,7 +257,9 @@ final class TopicSettings {
         ? Answer.ok(before.withMaxRecordBytes(bytes))
         : Answer.refused(
             TopicSetting.bad(
-                "max.message.bytes", "must be 1 to " + TopicConfig.MAX_MAX_RECORD_BYTES));
+                "max.message.bytes",
+                "must be 1 to %d, as an event has to fit into one entry of the replicated journal"
+                    .formatted(TopicConfig.MAX_MAX_RECORD_BYTES)));
   }
 
   /** Sets the size to keep. Kafka takes 0 for as little as possible, and all below for all. */

@@ -122,7 +122,8 @@ public final class ServedTopics implements AutoCloseable {
                     OptionalLong.of(SEGMENT_BYTES),
                     Optional.of(Compression.NONE),
                     Optional.of(cleanup),
-                    OptionalInt.empty())));
+                    OptionalInt.empty(),
+                    Optional.empty())));
     return cluster().view().topic(name).orElseThrow();
   }
 

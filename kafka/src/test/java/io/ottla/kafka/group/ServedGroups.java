@@ -100,7 +100,8 @@ final class ServedGroups implements AutoCloseable {
                     OptionalLong.empty(),
                     Optional.empty(),
                     Optional.empty(),
-                    OptionalInt.empty())));
+                    OptionalInt.empty(),
+                    Optional.empty())));
   }
 
   /** Appends events with these values to one partition. */

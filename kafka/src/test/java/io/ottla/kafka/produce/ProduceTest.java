@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.access.right.Rights;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.store.OffsetLookup;
+import io.ottla.broker.store.PartitionId;
 import io.ottla.broker.store.PartitionRead;
 import io.ottla.kafka.fetch.ServedTopics;
 import io.ottla.kafka.request.Call;
@@ -15,6 +16,7 @@ import io.ottla.log.batch.RecordBatches;
 import io.ottla.log.batch.StoredRecord;
 import io.ottla.metadata.CleanupPolicy;
 import io.ottla.metadata.MetadataCommand;
+import io.ottla.metadata.TimestampType;
 import io.ottla.metadata.Topic;
 import io.ottla.metadata.TopicConfig;
 import java.io.IOException;
@@ -43,6 +45,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -198,6 +201,35 @@ class ProduceTest {
     assertThat(error(topic, of(id, 2, 0, "w0"))).isEqualTo(Errors.NONE);
 
     assertThat(values(topic)).containsExactly("v0", "v1", "v2", "v3", "v4", "v5", "w0");
+  }
+
+  @Test
+  void theTimeOfAppendingIsAnsweredAlsoToARepetition() throws Exception {
+    Topic topic = create("timed");
+    TopicConfig stamped = topic.config().withTimestampType(TimestampType.LOG_APPEND_TIME);
+    topics
+        .cluster()
+        .submit(new MetadataCommand.AlterTopic(topic.id(), stamped, 1), Duration.ofSeconds(60));
+    Awaitility.await()
+        .atMost(Duration.ofSeconds(60))
+        .until(
+            () ->
+                topics
+                    .group(topic, 0)
+                    .ledHere()
+                    .filter(led -> led.configs().get(new PartitionId(topic.id(), 0)).stamped())
+                    .isPresent());
+    long id = newProducer();
+    long beforeMs = System.currentTimeMillis();
+
+    long timeMs = send(9, topic, of(id, 0, 0, "a", "b")).logAppendTimeMs();
+
+    assertThat(timeMs).isBetween(beforeMs, System.currentTimeMillis());
+    assertThat(send(9, topic, of(id, 0, 0, "a", "b")).logAppendTimeMs()).isEqualTo(timeMs);
+    assertThat(batches(topic).getFirst().records())
+        .extracting(StoredRecord::timestampMs)
+        .containsExactly(timeMs, timeMs);
+    assertThat(values(topic)).containsExactly("a", "b");
   }
 
   @Test

@@ -155,7 +155,8 @@ class SurvivingProducerTest {
                     OptionalLong.empty(),
                     Optional.empty(),
                     Optional.empty(),
-                    OptionalInt.empty())));
+                    OptionalInt.empty(),
+                    Optional.empty())));
     KafkaServer server =
         open(KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1"), useCases));
     open(BrokerPorts.start(deployment, server::listen));

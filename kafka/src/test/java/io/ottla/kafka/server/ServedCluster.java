@@ -68,7 +68,8 @@ final class ServedCluster implements AutoCloseable {
                     OptionalLong.empty(),
                     Optional.of(Compression.NONE),
                     Optional.empty(),
-                    OptionalInt.empty())));
+                    OptionalInt.empty(),
+                    Optional.empty())));
   }
 
   Seat seat() {

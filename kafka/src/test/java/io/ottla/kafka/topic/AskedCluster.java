@@ -12,6 +12,8 @@ import io.ottla.broker.host.BrokerSettings;
 import io.ottla.broker.host.Deployment;
 import io.ottla.broker.produce.ProduceRequest;
 import io.ottla.broker.serve.ServingCluster;
+import io.ottla.broker.store.PartitionRead;
+import io.ottla.broker.store.PartitionReader;
 import io.ottla.disk.SystemDisk;
 import io.ottla.kafka.cluster.ClusterApis;
 import io.ottla.kafka.cluster.FirstUse;
@@ -30,6 +32,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalDouble;
@@ -122,6 +125,31 @@ final class AskedCluster implements AutoCloseable {
             .produce(
                 new ProduceRequest(
                     Optional.empty(), topic, events, Duration.ofSeconds(30), Optional.empty())));
+  }
+
+  /** Returns the batches of partition 0 at each broker, once it has this number of events. */
+  List<ByteBuffer> bytesOfReplicas(String name, long events) {
+    Topic topic = topic(name).orElseThrow();
+    List<ByteBuffer> replicas = new ArrayList<>();
+    for (int broker = 1; broker <= 3; broker++) {
+      PartitionReader reader =
+          deployment
+              .all()
+              .getFirst()
+              .broker(broker)
+              .orElseThrow()
+              .store(topic.groupOfPartition().getFirst())
+              .orElseThrow()
+              .reader();
+      PartitionRead read =
+          Awaitility.await()
+              .atMost(Duration.ofSeconds(60))
+              .until(
+                  () -> reader.read(topic.id(), 0, 0, 1 << 20),
+                  got -> got instanceof PartitionRead.Batches all && all.endOffset() == events);
+      replicas.add(((PartitionRead.Batches) read).bytes());
+    }
+    return replicas;
   }
 
   /** Returns the number of the broker that leads a partition, once there is one. */

@@ -8,7 +8,9 @@ import io.ottla.metadata.CleanupPolicy;
 import io.ottla.metadata.TopicConfig;
 import java.io.IOException;
 import java.lang.reflect.Field;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -28,6 +30,8 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterC
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.TimestampType;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -207,8 +211,7 @@ class SettingsTest {
       strings = {
         "min.compaction.lag.ms=1",
         "max.compaction.lag.ms=60000",
-        "delete.retention.ms=86400001",
-        "message.timestamp.type=LogAppendTime"
+        "delete.retention.ms=86400001"
       })
   void aPromiseThatIsNotKeptIsRefused(String setting) {
     createTopic("kept-" + setting.substring(0, 3), "delete.retention.ms=1");
@@ -279,7 +282,34 @@ class SettingsTest {
             "max.message.bytes",
             "retention.bytes",
             "retention.ms",
-            "segment.bytes");
+            "segment.bytes",
+            "message.timestamp.type");
+  }
+
+  @Test
+  void allReplicasGiveEventsTheSameTimeOfAppendingWhileTheTopicAsksForIt() {
+    createTopic("timed", "message.timestamp.type=LogAppendTime");
+    long beforeMs = System.currentTimeMillis();
+
+    cluster.append("timed", 0, 2);
+    assertThat(values(describe(4, TOPIC, "timed", null)))
+        .containsEntry("message.timestamp.type", "LogAppendTime");
+    assertThat(change("timed", false, DELETE, "message.timestamp.type", null))
+        .isEqualTo(Errors.NONE);
+    cluster.append("timed", 0, 1);
+
+    List<ByteBuffer> replicas = cluster.bytesOfReplicas("timed", 3);
+    assertThat(replicas).hasSize(3).containsOnly(replicas.getFirst());
+    List<Long> times = new ArrayList<>();
+    List<TimestampType> types = new ArrayList<>();
+    for (var batch : MemoryRecords.readableRecords(replicas.getFirst()).batches()) {
+      batch.ensureValid();
+      types.add(batch.timestampType());
+      batch.forEach(record -> times.add(record.timestamp()));
+    }
+    assertThat(types).containsExactly(TimestampType.LOG_APPEND_TIME, TimestampType.CREATE_TIME);
+    assertThat(times.getFirst()).isBetween(beforeMs, System.currentTimeMillis());
+    assertThat(times).containsExactly(times.getFirst(), times.getFirst(), 1L);
   }
 
   @Test

@@ -43,4 +43,18 @@ public final class BatchPatch {
     scratch.putInt(BatchFormat.LEADER_EPOCH, leaderEpoch);
     return scratch;
   }
+
+  /**
+   * Returns a copy of a batch whose records all have this time. Readers then ignore the times in
+   * the records, so these stay as they are, also compressed. Unlike Kafka, this sets the first
+   * time, too: searches by time look at it.
+   */
+  public static ByteBuffer withAppendTime(ByteBuffer batch, long timeMs) {
+    ByteBuffer copy = ByteBuffer.allocate(batch.remaining()).put(batch.duplicate()).flip();
+    copy.putShort(
+        BatchFormat.ATTRIBUTES,
+        (short) (copy.getShort(BatchFormat.ATTRIBUTES) | BatchFormat.APPEND_TIME_FLAG));
+    copy.putLong(BatchFormat.BASE_TIMESTAMP, timeMs).putLong(BatchFormat.MAX_TIMESTAMP, timeMs);
+    return copy.putInt(BatchFormat.CRC, RecordBatch.checksum(copy, 0, copy.limit()));
+  }
 }

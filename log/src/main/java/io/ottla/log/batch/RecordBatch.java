@@ -21,6 +21,9 @@ public final class RecordBatch {
   /** The most bytes that a stored batch may take; a longer one is treated as damage. */
   public static final int MAX_BYTES = BatchFormat.MAX_BATCH_BYTES;
 
+  /** Stands for the time of appending where records have times of their own, as in Kafka. */
+  public static final long OWN_TIMES = -1;
+
   private static final Compression[] COMPRESSIONS = Compression.values();
 
   private final ByteBuffer bytes;
@@ -156,6 +159,14 @@ public final class RecordBatch {
     ByteBuffer stored =
         bytes.slice(BatchFormat.HEADER_BYTES, bytes.limit() - BatchFormat.HEADER_BYTES);
     return Codec.of(compression()).decompress(stored, MAX_UNCOMPRESSED_BYTES);
+  }
+
+  /**
+   * Returns the time of appending, which all records have; {@link #OWN_TIMES} if they have their
+   * own.
+   */
+  public long appendTimeMs() {
+    return hasAppendTime() ? maxTimestampMs() : OWN_TIMES;
   }
 
   /** Returns whether every record's time is {@link #maxTimestampMs}. */
