@@ -58,7 +58,8 @@ var EventDocument;
 
 /**
  * @typedef {{events: !Array<EventDocument>, cursor: (string|undefined), scanned_events: number, remaining_events: number,
- *   next_offset: number, end_offset: number}}
+ *   next_offset: number, end_offset: number, topic_id: (string|undefined), consumer_id: (number|undefined),
+ *   skipped: (!Array<SkippedRange>|undefined)}}
  */
 var EventsAnswer;
 

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.within;
 import com.microsoft.playwright.Download;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
+import com.microsoft.playwright.Route;
 import com.microsoft.playwright.options.AriaRole;
 import io.ottla.testkit.Api;
 import java.io.IOException;
@@ -15,6 +16,7 @@ import java.net.URLDecoder;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -22,6 +24,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /** Looking at events, searching in them, and publishing. */
@@ -205,6 +209,104 @@ class EventsIT {
   }
 
   @Test
+  void aTailOfOnePartitionGoesOnWithoutALoss() throws IOException, InterruptedException {
+    create("part");
+    publish("part", "\"value\":0,\"partition\":1");
+    console.open("topic/c1/part?tail=true&partition=1");
+    assertThat(console.text("Live.")).isVisible();
+    console.click("Pause");
+    publish("part", "\"value\":1,\"partition\":0");
+    publish("part", "\"value\":2,\"partition\":1");
+
+    console.click("Continue");
+
+    assertThat(console.rows("New events").locator("td:last-child")).hasText(new String[] {"2"});
+  }
+
+  /** A browser opens at most six connections to a server, for all of its tabs together. */
+  @Test
+  void moreTabsFollowATopicThanABrowserHasConnections() throws IOException, InterruptedException {
+    create("tabs");
+    List<Page> tabs = new ArrayList<>();
+    try {
+      while (tabs.size() < 7) {
+        tabs.add(console.page().context().newPage());
+        tabs.getLast().navigate(console.served().url() + "/#/topic/c1/tabs?tail=true");
+        assertThat(tabs.getLast().getByText("Live.")).isVisible();
+      }
+
+      publish("tabs", "\"value\":1");
+
+      tabs.forEach(tab -> assertThat(tab.getByText("1 events received, none")).isVisible());
+    } finally {
+      tabs.forEach(Page::close);
+    }
+  }
+
+  @Test
+  void textIsShownAsTextInTheListAndWhileItArrives() throws IOException, InterruptedException {
+    create("words");
+    console.open("topic/c1/words?tail=true");
+    assertThat(console.text("Live.")).isVisible();
+
+    publish("words", "\"value_text\":\"hello\"");
+
+    assertThat(console.rows("New events").locator("td:last-child")).hasText("hello");
+    console.open("topic/c1/words");
+    assertThat(console.rows(EVENTS).locator("td:last-child")).hasText("hello");
+  }
+
+  @Test
+  void aTombstoneIsNotShownAsNull() throws IOException, InterruptedException {
+    create("gone");
+    publish("gone", "\"key\":\"deleted\"");
+    publish("gone", "\"key\":\"stored\",\"value_text\":\"null\"");
+
+    console.open("topic/c1/gone");
+
+    assertThat(row("stored").locator("td:last-child")).hasText("null");
+    assertThat(row("deleted").locator("td:last-child")).hasText("none (a tombstone)");
+    row("deleted").getByRole(AriaRole.BUTTON).click();
+    assertThat(console.dialog()).containsText("none (a tombstone)");
+    assertThat(console.dialog()).not().containsText("null");
+    closeDialog();
+  }
+
+  @Test
+  void everyRequestStaysBelowThePathOfAProxy() throws IOException, InterruptedException {
+    create("below");
+    publish("below", "\"key\":\"k\",\"value\":1");
+    String server = console.served().url().toString();
+    String proxy = server + "/ottla/";
+    try (Page page = console.page().context().newPage()) {
+      page.route(
+          "**/*",
+          route -> {
+            String url = route.request().url();
+            if (url.startsWith(proxy)) {
+              route.resume(new Route.ResumeOptions().setUrl(url.replace(proxy, server + "/")));
+            } else {
+              route.fulfill(new Route.FulfillOptions().setStatus(404));
+            }
+          });
+
+      page.navigate(proxy + "#/topic/c1/below");
+
+      assertThat(page.locator("tbody tr td:last-child")).hasText("1");
+      page.locator("tbody tr button").click();
+      page.getByText("Copy as curl").click();
+      assertThat((String) page.evaluate("navigator.clipboard.readText()"))
+          .contains("'" + proxy + "events'");
+      page.keyboard().press("Escape");
+      page.locator("nav a", new Page.LocatorOptions().setHasText("API")).click();
+      assertThat(page).hasURL(proxy + "docs");
+      page.locator(".opblock-summary-path[data-path='/health/live']").click();
+      page.locator("button.execute").click();
+      assertThat(page.locator(".request-url pre")).hasText(proxy + "health/live");
+    }
+  }
+
+  @Test
   void whatWasFoundIsSavedAsLines() throws IOException {
     console.open("topic/c1/quakes?key=us");
     assertThat(console.rows(EVENTS)).hasCount(50);
@@ -244,6 +346,24 @@ class EventsIT {
     console.click("Search");
 
     assertThat(console.rows(EVENTS)).hasCount(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"2026-01-01 05:30:00.000", "2026-01-01T05:30"})
+  void aTimeWithoutAZoneIsInTheZoneOfThePage(String since)
+      throws IOException, InterruptedException {
+    String topic = "zone" + since.length();
+    create(topic);
+    publish(topic, "\"value\":1,\"timestamp\":1767225599999");
+    publish(topic, "\"value\":2,\"timestamp\":1767225600000");
+    console.open("topic/c1/" + topic);
+    assertThat(console.rows(EVENTS)).hasCount(2);
+    console.text("More filters").click();
+    console.field("Since").fill(since);
+
+    console.click("Search");
+
+    assertThat(console.page().locator("td.time")).hasText(new String[] {"2026-01-01 05:30:00.000"});
   }
 
   @Test

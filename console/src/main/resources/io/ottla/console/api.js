@@ -33,6 +33,11 @@ export function onRefused(listener) {
   whenRefused = listener;
 }
 
+/** Returns the URL of one of the server's paths, such as `/topic`. It is beside this page, which a proxy may serve below a path of its own. */
+export function urlOf(path) {
+  return new URL(`.${path}`, location.href).href;
+}
+
 /** Returns the path with a query of all parameters that are neither empty nor null. */
 function withQuery(path, parameters = {}) {
   const query = new URLSearchParams();
@@ -76,7 +81,7 @@ export async function send(method, path, options = {}) {
       credentials: 'same-origin',
       cache: 'no-store',
     });
-    response = await fetch(withQuery(path, options.query), request);
+    response = await fetch(urlOf(withQuery(path, options.query)), request);
   } catch (e) {
     if (e.name === 'AbortError') {
       throw e;

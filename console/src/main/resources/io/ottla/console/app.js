@@ -2,7 +2,7 @@
 
 import { h, render, useEffect, useErrorBoundary, useState } from './preact.js';
 import { Access } from './access.js';
-import { isSignedIn, onRefused, signIn } from './api.js';
+import { isSignedIn, onRefused, signIn, urlOf } from './api.js';
 import { Cluster } from './cluster.js';
 import { Deployment } from './deployment.js';
 import { Group } from './group.js';
@@ -78,7 +78,7 @@ function App() {
         'nav',
         { 'aria-label': 'Places' },
         PLACES.map(([place, title]) => h('a', { key: place, href: link(place ? [place] : []), 'aria-current': isIn(path, place) ? 'page' : undefined }, title)),
-        h('a', { href: '/docs' }, 'API'),
+        h('a', { href: urlOf('/docs') }, 'API'),
       ),
       h(
         'div',

@@ -1,7 +1,7 @@
 /** Events in a table. */
 
 import { h, useState } from './preact.js';
-import { EventDialog } from './event.js';
+import { EventDialog, Tombstone, isTombstone } from './event.js';
 import { textOf, time } from './format.js';
 
 /** A key or value is cut to this length in a table. */
@@ -9,6 +9,9 @@ const SHOWN_CHARACTERS = 300;
 
 /** Returns what is stored as the event's value, as one line. */
 function preview(event) {
+  if (isTombstone(event)) {
+    return h(Tombstone);
+  }
   if (event.value_base64 !== undefined) {
     const beginning = event.value_base64.slice(0, 4 * SHOWN_CHARACTERS);
     const text = textOf(beginning, beginning.length < event.value_base64.length);

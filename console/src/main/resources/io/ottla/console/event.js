@@ -1,7 +1,7 @@
 /** One event in full. */
 
 import { h, useState } from './preact.js';
-import { isSignedIn } from './api.js';
+import { isSignedIn, urlOf } from './api.js';
 import { bytes, time } from './format.js';
 import { indented, parseTree } from './json.js';
 import { mayProduce } from './rights.js';
@@ -21,6 +21,16 @@ export function takeDraft() {
   return taken;
 }
 
+/** Returns whether an event has no value. The stored text `null` is a value, and comes as bytes. */
+export function isTombstone(event) {
+  return event.value === 'null';
+}
+
+/** What stands in place of a tombstone's value. */
+export function Tombstone() {
+  return h('i', null, 'none (a tombstone)');
+}
+
 /** A window with an event's key, headers and value. */
 export function EventDialog({ event, cluster, topic, onClose }) {
   const again = () => {
@@ -37,9 +47,10 @@ export function EventDialog({ event, cluster, topic, onClose }) {
         ['Time', `${time(event.timestamp)} (${event.timestamp})`],
         ['Key', event.key_base64 !== undefined ? h('code', null, `bytes ${event.key_base64}`) : event.key === null || event.key === undefined ? h('i', null, 'none') : h('code', { dir: 'auto' }, event.key)],
         ...headers.map((header) => [`Header ${header.name}`, header.value === null ? h('i', null, 'none') : h('code', { dir: 'auto' }, header.value ?? `bytes ${header.value_base64}`)]),
+        ...(isTombstone(event) ? [['Value', h(Tombstone)]] : []),
       ],
     }),
-    h(Value, { event }),
+    !isTombstone(event) && h(Value, { event }),
     h(
       'div',
       { class: 'actions' },
@@ -135,5 +146,5 @@ function curlFor(event, cluster, topic) {
   }
   const quoted = (text) => `'${text.replaceAll("'", `'\\''`)}'`;
   const token = isSignedIn() ? ' -H "Authorization: Bearer $OTTLA_TOKEN"' : '';
-  return `curl -X POST ${quoted(`${location.origin}/events`)}${token} -d ${quoted(`{${fields.join(',')}}`)}`;
+  return `curl -X POST ${quoted(urlOf('/events'))}${token} -d ${quoted(`{${fields.join(',')}}`)}`;
 }

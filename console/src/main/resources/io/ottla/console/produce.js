@@ -2,7 +2,7 @@
 
 import { h, useState } from './preact.js';
 import { send } from './api.js';
-import { takeDraft } from './event.js';
+import { isTombstone, takeDraft } from './event.js';
 import { number, textOf } from './format.js';
 import { indented } from './json.js';
 import { useAction } from './live.js';
@@ -46,7 +46,7 @@ function headerOf(line) {
 function fieldsOf(event) {
   const headers = event?.header_list ?? Object.entries(event?.headers ?? {}).map(([name, value]) => ({ name, value }));
   const text = event?.value_base64 === undefined ? event?.value_text : (textOf(event.value_base64) ?? undefined);
-  const kind = text !== undefined ? 'text' : event?.value_base64 !== undefined ? 'base64' : event?.value === 'null' ? 'none' : 'json';
+  const kind = text !== undefined ? 'text' : event?.value_base64 !== undefined ? 'base64' : event && isTombstone(event) ? 'none' : 'json';
   return {
     key: event?.key ?? '',
     hasKey: event?.key !== undefined && event?.key !== null,

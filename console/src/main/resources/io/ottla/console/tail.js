@@ -4,24 +4,24 @@ import { h, useEffect, useRef, useState } from './preact.js';
 import { pathOf, send } from './api.js';
 import { EventList } from './event-list.js';
 import { number } from './format.js';
-import { follow } from './stream.js';
+import { follow } from './follow.js';
 import { Notice, Refusal } from './ui.js';
 
 /** As many events stay in the page. */
 const SHOWN = 300;
 
-/** A stream's state that does not have to be drawn at once. */
+/** What has arrived; it does not have to be drawn at once. */
 class Received {
   constructor() {
     this.events = [];
     this.count = 0;
     this.missing = 0;
     this.next = new Map();
-    this.id = '';
+    this.position = null;
   }
 
   /** Adds events, and counts the offsets between an event and the one before it in its partition. */
-  add(events, id) {
+  add(events, position) {
     for (const event of events) {
       const expected = this.next.get(event.partition) ?? event.offset;
       this.missing += Math.max(0, event.offset - expected);
@@ -29,7 +29,7 @@ class Received {
     }
     this.count += events.length;
     this.events = [...events.slice(-SHOWN).reverse(), ...this.events].slice(0, SHOWN);
-    this.id = id;
+    this.position = position;
   }
 }
 
@@ -41,7 +41,7 @@ class Received {
 export function Tail({ cluster, topic, partition }) {
   const received = useRef(new Received());
   const consumer = useRef('');
-  const stream = useRef(new AbortController());
+  const polls = useRef(new AbortController());
   const [isPaused, setPaused] = useState(false);
   const [isConnected, setConnected] = useState(false);
   const [problem, setProblem] = useState(null);
@@ -53,28 +53,30 @@ export function Tail({ cluster, topic, partition }) {
       return undefined;
     }
     const ended = new AbortController();
-    stream.current = ended;
+    polls.current = ended;
     let frame = 0;
     const listener = {
-      events: (events, id) => {
-        received.current.add(events, id);
-        frame ||= requestAnimationFrame(() => {
-          frame = 0;
-          draw((count) => count + 1);
-        });
+      answered: (answer, position) => {
+        consumer.current = answer.consumer_id ?? '';
+        received.current.add(answer.events, position);
+        setProblem(null);
+        setConnected(true);
+        if (answer.skipped) {
+          setSkipped((before) => [...before, ...answer.skipped].slice(-20));
+        }
+        if (answer.events.length > 0) {
+          frame ||= requestAnimationFrame(() => {
+            frame = 0;
+            draw((count) => count + 1);
+          });
+        }
       },
-      skipped: (ranges) => setSkipped((before) => [...before, ...ranges].slice(-20)),
       problem: (refused) => {
         setProblem(refused);
         setConnected(false);
       },
-      connected: (id) => {
-        consumer.current = id;
-        setProblem(null);
-        setConnected(true);
-      },
     };
-    follow({ cluster, topic, partition, from: 'latest', id: received.current.id }, listener, ended.signal);
+    follow({ cluster, topic, partition, position: received.current.position }, listener, ended.signal);
     return () => {
       ended.abort();
       cancelAnimationFrame(frame);
@@ -84,7 +86,7 @@ export function Tail({ cluster, topic, partition }) {
   useEffect(() => () => forget(consumer.current), []);
 
   const pause = () => {
-    stream.current.abort(); // at once, and not only when the view is drawn again
+    polls.current.abort(); // at once, and not only when the view is drawn again
     setPaused(!isPaused);
   };
   const { events, count, missing } = received.current;
@@ -106,7 +108,7 @@ export function Tail({ cluster, topic, partition }) {
   ];
 }
 
-/** Removes the consumer of a stream; the server would forget it by itself later. */
+/** Removes the consumer of the polls; the server would forget it by itself later. */
 function forget(consumer) {
   if (consumer) {
     send('DELETE', pathOf('consumer', consumer), { keepalive: true }).catch(() => {});

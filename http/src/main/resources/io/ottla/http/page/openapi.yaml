@@ -17,11 +17,11 @@ info:
     have at most 18 digits.
 
     **Bodies** are UTF-8. `Content-Encoding` may be `gzip`, `deflate` or `zstd`. A body without a `Content-Type` is read as JSON. Answers
-    may get more fields later: ignore those that you do not know.
+    may get more fields later: ignore those that you do not know. Large answers are compressed if `Accept-Encoding` names `gzip`.
 
     **`HEAD`** works wherever `GET` only reads, which is everywhere except at `/events`. `OPTIONS` says which methods a path has.
 servers:
-  - url: /
+  - url: .
     description: The server that this document comes from, by default http://127.0.0.1:8080
 security:
   - {}
