@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.log.batch.Compression;
+import io.ottla.metadata.BrokerIdentity;
 import io.ottla.metadata.CleanupPolicy;
+import io.ottla.metadata.ClusterIdentity;
 import io.ottla.metadata.ClusterMetadata;
 import io.ottla.metadata.ClusterView;
 import io.ottla.metadata.MetadataCommand;
@@ -27,6 +29,17 @@ import org.junit.jupiter.api.Test;
 class MetadataGroupTest {
   private static final TopicConfig CONFIG =
       new TopicConfig(-1, -1, 1 << 20, Compression.LZ4, CleanupPolicy.DELETE, 1000);
+  private static final ClusterIdentity IDENTITY =
+      new ClusterIdentity(
+          new UUID(1, 1),
+          1,
+          "c",
+          "c",
+          3,
+          168,
+          new UUID(2, 2),
+          List.of(new BrokerIdentity(1, "127.0.0.1", 8080, 0)),
+          0);
   private static final Duration TIMEOUT = Duration.ofMillis(200);
 
   /** Loses track of all that is submitted. */
@@ -115,8 +128,19 @@ class MetadataGroupTest {
   void aCommandWhoseLeaderIsGoneIsSentToTheNextOne() {
     MetadataGroup metadata = new MetadataGroup(new Silenced(), ClusterView.empty(), false, _ -> {});
 
-    assertThat(metadata.submit(new MetadataCommand.ForgetConsumer(7), Duration.ofSeconds(30)))
+    assertThat(
+            metadata.submit(
+                new MetadataCommand.InitializeCluster(IDENTITY), Duration.ofSeconds(30)))
         .isInstanceOf(Answer.Ok.class);
+  }
+
+  @Test
+  void aClusterWithoutItsFirstEntryRefusesForNow() {
+    Silenced group = new Silenced();
+    group.term.set(2);
+
+    assertThat(refusal(group, new MetadataCommand.CreateTopic(new UUID(1, 2), "t", 1, CONFIG)))
+        .isEqualTo(RefusalCode.NOT_READY);
   }
 
   private static RefusalCode refusal(ReplicationGroup group, MetadataCommand command) {
