@@ -77,6 +77,8 @@
             <goals><goal>exec</goal></goals>
             <configuration>
               <executable>java</executable>
+              <!-- The training ends itself after two minutes; this is for a Java that hangs while it writes the cache. -->
+              <timeout>600000</timeout>
               <successCodes>
                 <!-- Whatever becomes of it: a server starts without a cache, too. -->
                 <successCode>0</successCode>

@@ -26,6 +26,9 @@ import java.util.regex.Pattern;
  * -XX:AOTCacheOutput}, JEP 514 and 515). Servers start with this cache.
  */
 public final class StartUpTraining {
+  /** The bound of the whole training, whichever of its steps hangs. */
+  private static final Duration DONE_WITHIN = Duration.ofMinutes(2);
+
   private static final Duration READY_WITHIN = Duration.ofMinutes(1);
   private static final Duration ANSWER_WITHIN = Duration.ofSeconds(30);
 
@@ -41,12 +44,25 @@ public final class StartUpTraining {
    * less or is missing, and servers start without it.
    */
   public static void main(String[] arguments) throws InterruptedException {
-    try {
-      train();
-    } catch (IOException | InvalidConfigurationException | RuntimeException | Error e) {
-      System.err.println("ottla: the training ends early: " + e);
+    if (!Thread.ofPlatform()
+        .name("training")
+        .start(StartUpTraining::tryToTrain)
+        .join(DONE_WITHIN)) {
+      System.err.println("ottla: the training is given up after " + DONE_WITHIN);
     }
     System.exit(0); // a thread that a failed server left would keep the launcher waiting
+  }
+
+  private static void tryToTrain() {
+    try {
+      train();
+    } catch (IOException
+        | InterruptedException
+        | InvalidConfigurationException
+        | RuntimeException
+        | Error e) {
+      System.err.println("ottla: the training ends early: " + e);
+    }
   }
 
   private static void train()
