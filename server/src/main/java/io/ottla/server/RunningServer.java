@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -32,6 +33,7 @@ final class RunningServer {
 
   private final Configuration configuration;
   private final CountDownLatch stopRequested = new CountDownLatch(1);
+  private final AtomicBoolean wasSignalled = new AtomicBoolean();
   private volatile boolean deaf;
 
   RunningServer(Configuration configuration) {
@@ -40,7 +42,9 @@ final class RunningServer {
 
   /** Runs the server until it is stopped, and returns the exit code. */
   int run() {
-    StopSignals.handle(this::requestStop);
+    StopSignals.handle(List.of("TERM", "INT"), this::requestStop);
+    // A terminal that is closed sends this twice, and systemd may send it with SIGTERM.
+    StopSignals.handle(List.of("HUP"), stopRequested::countDown);
     Wiring wiring;
     try {
       wiring = Wiring.open(configuration, this::stopDeaf, () -> stopRequested.getCount() == 0);
@@ -97,7 +101,7 @@ final class RunningServer {
 
   /** Stops the server at the first signal, and ends the process at once at the second one. */
   private void requestStop() {
-    if (stopRequested.getCount() == 0) {
+    if (wasSignalled.getAndSet(true)) {
       Runtime.getRuntime().halt(1);
     }
     stopRequested.countDown();

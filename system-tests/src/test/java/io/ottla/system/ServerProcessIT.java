@@ -9,7 +9,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -79,6 +81,22 @@ class ServerProcessIT {
     assertThat(second.exitCode()).isEqualTo(1);
     assertThat(second.printed()).contains("port " + port).doesNotContain("\tat ");
     assertThat(directory.resolve("other")).doesNotExist();
+  }
+
+  /** When a terminal is closed, both the shell and the kernel send this signal. */
+  @Test
+  void aClosedTerminalEndsItCleanly() throws IOException, InterruptedException {
+    server.kill();
+    // Under nohup, the server would inherit that the signal is ignored.
+    server = fixture.start(List.of("perl", "-e", "$SIG{HUP} = 'DEFAULT'; exec @ARGV"), List.of());
+
+    String twice = "kill -HUP $0; kill -HUP $0";
+    new ProcessBuilder("sh", "-c", twice, Long.toString(server.pid())).start().waitFor();
+
+    Optional<Integer> exitCode = server.awaitEnd(Duration.ofSeconds(10));
+    server.kill();
+    server = fixture.start();
+    assertThat(exitCode).contains(0);
   }
 
   @Test
