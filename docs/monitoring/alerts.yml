@@ -182,6 +182,15 @@ groups:
           summary: Group {{ $labels.group }} has not committed events of topic {{ $labels.topic }} that are {{ $value | humanizeDuration }} old.
           description: Look whether its consumers run and commit (GET /group/{{ $labels.group }}). Delete the group if nobody uses it any more.
 
+      - alert: OttlaCertificateEndsSoon
+        expr: ottla_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The certificate that {{ $labels.instance }} shows to {{ $labels.shown_to }} ends in {{ $value | humanizeDuration }}.
+          description: Replace its files, which the server reads again by itself. If they are new already, search the server's log for "not used", which says why.
+
       - alert: OttlaFewFileDescriptors
         expr: process_open_fds{job="ottla"} / process_max_fds{job="ottla"} > 0.9
         for: 5m

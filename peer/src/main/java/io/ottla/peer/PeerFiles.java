@@ -10,7 +10,7 @@ import java.util.List;
  * The files of a node's identity among its peers, all in PEM. Immutable.
  *
  * @param certificate the node's certificate, followed by those that vouch for it
- * @param key the private key of the certificate, in PKCS #8
+ * @param key the private key of the certificate, without a password
  * @param authorities the certificates that vouch for all nodes of the deployment
  */
 public record PeerFiles(Path certificate, Path key, Path authorities) {

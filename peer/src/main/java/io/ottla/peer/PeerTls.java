@@ -93,8 +93,17 @@ public final class PeerTls {
     return store;
   }
 
-  /** Returns the current context. The one caller that finds a second gone by looks at the files. */
+  /** Returns the end of the time in which the certificate of the next connection counts. */
+  public Instant until() {
+    return current().own().until();
+  }
+
   private SSLContext context() {
+    return current().context();
+  }
+
+  /** Returns what is used now. The one caller that finds a second gone by looks at the files. */
+  private Loaded current() {
     long looked = lookedNanos.get();
     long now = System.nanoTime();
     if (now - looked >= LOOK_EVERY_NANOS && lookedNanos.compareAndSet(looked, now)) {
@@ -107,7 +116,7 @@ public final class PeerTls {
         LOG.error("new certificate among peers not used, the old one remains: {}", e.toString());
       }
     }
-    return loaded.context();
+    return loaded;
   }
 
   /** Puts TLS on a connection that this node has opened to a host. */

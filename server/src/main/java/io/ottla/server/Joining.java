@@ -45,13 +45,15 @@ final class Joining {
     for (Path directory : configuration.get(Settings.DATA_DIR)) {
       directories.add(directory.toRealPath());
     }
+    Optional<PeerTls> identity = identity(configuration);
+    identity.ifPresent(tls -> http.showPeerCertificate(tls::until));
     try {
       return Optional.of(
           Nodes.open(
               new NodeConfig(
                   own.get(),
                   join,
-                  identity(configuration),
+                  identity,
                   url(configuration, own.get(), http.port()),
                   directories,
                   () ->

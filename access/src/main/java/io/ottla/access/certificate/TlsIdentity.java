@@ -104,6 +104,11 @@ public final class TlsIdentity implements AutoCloseable {
     return authorities;
   }
 
+  /** The end of the time in which the certificate that is shown now counts. */
+  public Instant until() {
+    return key.until();
+  }
+
   /** The context of all connections with this identity. */
   public SSLContext context() {
     return context;

@@ -10,10 +10,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
+import java.util.Base64;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The judge is {@code openssl}. */
 class CertificateAuthorityTest {
@@ -78,15 +82,59 @@ class CertificateAuthorityTest {
     brief.requireNoWorseThan(null, later);
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "ecparam -genkey -name prime256v1",
+        "ecparam -genkey -name secp384r1 -noout",
+        "ecparam -genkey -name secp521r1",
+        "genrsa -traditional"
+      })
+  void keysAreReadAsOpensslWritesThem(String command) throws Exception {
+    Path key = directory.resolve("key.pem");
+    Path file = directory.resolve("cert.pem");
+    assertThat(openssl(command.split(" "), "-out", key.toString())).startsWith("0 ");
+    String[] request = "req -x509 -subj /CN=s -key".split(" ");
+    assertThat(openssl(request, key.toString(), "-out", file.toString())).startsWith("0 ");
+
+    CertifiedKey read = CertifiedKey.read(file, key); // checks a signature of the key
+
+    assertThat(read.key().getAlgorithm()).isEqualTo(command.startsWith("ec") ? "EC" : "RSA");
+  }
+
   @Test
-  void keysInOtherFormsAreRefusedWithTheWayOut() throws Exception {
+  void aKeyThatIsCutOffIsRefusedByItsName() throws Exception {
+    Path key = directory.resolve("key.pem");
+    openssl("ecparam -genkey -name prime256v1 -outform DER -noout -out".split(" "), key.toString());
+    byte[] whole = Files.readAllBytes(key);
+
+    for (int length = 0; length < whole.length; length++) {
+      String cut = Base64.getEncoder().encodeToString(Arrays.copyOf(whole, length));
+      Files.writeString(
+          key, "-----BEGIN EC PRIVATE KEY-----\n" + cut + "\n-----END EC PRIVATE KEY-----\n");
+
+      assertThatThrownBy(() -> Pem.privateKey(key))
+          .isInstanceOf(IOException.class)
+          .hasMessageContaining("key.pem");
+    }
+  }
+
+  @Test
+  void keysWithAPasswordAreRefusedWithTheWayOut() throws Exception {
     Path old = directory.resolve("old.pem");
-    assertThat(openssl("genrsa", "-traditional", "-out", old.toString(), "2048")).startsWith("0 ");
+    assertThat(
+            openssl(
+                "genrsa -traditional -aes128 -passout pass:word -out".split(" "), old.toString()))
+        .startsWith("0 ");
 
     assertThatThrownBy(() -> Pem.privateKey(old)).hasMessageContaining("openssl pkcs8 -topk8");
 
     Path converted = directory.resolve("new.pem");
-    openssl("pkcs8", "-topk8", "-nocrypt", "-in", old.toString(), "-out", converted.toString());
+    openssl(
+        "pkcs8 -topk8 -nocrypt -passin pass:word -in".split(" "),
+        old.toString(),
+        "-out",
+        converted.toString());
     assertThat(Pem.privateKey(converted).getAlgorithm()).isEqualTo("RSA");
     assertThatThrownBy(() -> Pem.certificates(converted)).hasMessageContaining("certificate");
     assertThatThrownBy(() -> Pem.privateKey(Files.writeString(directory.resolve("e"), "")))

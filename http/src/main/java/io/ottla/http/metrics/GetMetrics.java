@@ -71,6 +71,10 @@ public final class GetMetrics implements RequestHandler {
     Scrape scrape = new Scrape();
     scrape.add(Metric.BUILD, 1, System.getProperty("ottla.version", "unknown"));
     scrape.add(Metric.READY, use.readiness().reasonsNotReady().isEmpty());
+    counts
+        .certificates()
+        .forEach(
+            (to, until) -> scrape.add(Metric.CERTIFICATE_END, until.get().getEpochSecond(), to));
     addRequests(scrape);
     counts.kafka().ifPresent(numbers -> addKafka(scrape, numbers));
     use.observeDeployment().nodes().ifPresent(nodes -> addNodes(scrape, nodes));

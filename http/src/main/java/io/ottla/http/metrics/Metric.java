@@ -13,6 +13,11 @@ import java.util.List;
 enum Metric {
   BUILD(GAUGE, "ottla_build_info", "The version of the server. The value is 1.", "version"),
   READY(GAUGE, "ottla_ready", "1 if every group has a leader that appends, else 0."),
+  CERTIFICATE_END(
+      GAUGE,
+      "ottla_certificate_expiry_timestamp_seconds",
+      "When the certificate that is shown to clients or to peers ends, in seconds since 1970.",
+      "shown_to"),
 
   REQUESTS(
       COUNTER,

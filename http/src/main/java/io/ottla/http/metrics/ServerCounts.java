@@ -3,6 +3,7 @@ package io.ottla.http.metrics;
 import io.ottla.http.relay.PassedRequests;
 import io.ottla.http.reply.Reply;
 import io.ottla.http.request.Route;
+import java.time.Instant;
 import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -23,6 +24,7 @@ public final class ServerCounts {
   private final AtomicInteger streams = new AtomicInteger();
   private final Counts<String> problems = new Counts<>();
   private final PassedRequests passed = new PassedRequests();
+  private final Map<String, Supplier<Instant>> certificates = new ConcurrentHashMap<>();
 
   /** Reads the counts of Kafka's clients; null while there is no server for them. */
   private volatile @Nullable Supplier<KafkaNumbers> kafka;
@@ -102,6 +104,15 @@ public final class ServerCounts {
   /** Shows the counts of Kafka's clients among the metrics from now on. */
   public void showKafka(Supplier<KafkaNumbers> numbers) {
     kafka = numbers;
+  }
+
+  /** Shows the end of the certificate that these get among the metrics from now on. */
+  public void showCertificate(String shownTo, Supplier<Instant> until) {
+    certificates.put(shownTo, until);
+  }
+
+  Map<String, Supplier<Instant>> certificates() {
+    return certificates;
   }
 
   Optional<KafkaNumbers> kafka() {

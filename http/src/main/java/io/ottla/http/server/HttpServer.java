@@ -26,6 +26,7 @@ import io.ottla.http.tls.Handshakes;
 import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -283,6 +284,10 @@ public final class HttpServer {
             requests,
             limits.bodyBytes(),
             new OpenStreams(limits.streams(), limits.addressStreams()));
+    config
+        .security()
+        .tls()
+        .ifPresent(tls -> dispatcher.counts().showCertificate("clients", tls::until));
     try {
       Listener listener =
           Listener.start(
@@ -354,6 +359,11 @@ public final class HttpServer {
   /** Shows the counts of Kafka's clients among the metrics. */
   public void showKafka(Supplier<KafkaNumbers> numbers) {
     dispatcher.counts().showKafka(numbers);
+  }
+
+  /** Shows among the metrics when the certificate for the other nodes ends. */
+  public void showPeerCertificate(Supplier<Instant> until) {
+    dispatcher.counts().showCertificate("peers", until);
   }
 
   /** Adds a change or a refusal of another protocol to the audit log. */

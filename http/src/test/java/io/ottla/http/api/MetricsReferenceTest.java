@@ -8,6 +8,7 @@ import io.ottla.metrics.Histogram;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -52,6 +53,7 @@ class MetricsReferenceTest {
           "count",
           "topk",
           "vector",
+          "time",
           "rate",
           "increase",
           "delta",
@@ -79,6 +81,7 @@ class MetricsReferenceTest {
             List.of(
                 new KafkaNumbers.OfApi(
                     "Fetch", Histogram.ofNanos(), Map.of("OFFSET_OUT_OF_RANGE", 1L), 0, 1, 1))));
+    SERVED.showPeerCertificate(Instant.EPOCH);
     api.get("/nothing").problem(404, "route_not_found");
     Map<String, MetricsPage.Family> families = new LinkedHashMap<>();
     await() // a lag is known only while the coordinator has a leader

@@ -17,6 +17,7 @@ import io.ottla.replication.group.ReplicationSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -88,6 +89,10 @@ final class ServedDeployment implements AutoCloseable {
   /** Shows these numbers as those of Kafka's clients. */
   void showKafka(KafkaNumbers numbers) {
     server.showKafka(() -> numbers);
+  }
+
+  void showPeerCertificate(Instant until) {
+    server.showPeerCertificate(() -> until);
   }
 
   /** The number of requests under way, including streams. */

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -54,6 +55,10 @@ final class SharedDeployment implements BeforeAllCallback, AfterAllCallback {
   /** Shows these numbers as those of Kafka's clients. */
   void showKafka(KafkaNumbers numbers) {
     served.showKafka(numbers);
+  }
+
+  void showPeerCertificate(Instant until) {
+    served.showPeerCertificate(until);
   }
 
   /** The number of requests under way, including streams. */

@@ -104,6 +104,19 @@ class TlsTest {
     return HttpClient.newBuilder().sslContext(trusting(authority.certificate())).build();
   }
 
+  @Test
+  void theMetricsSayWhenTheCertificateEnds() throws Exception {
+    long endSeconds =
+        Pem.certificates(certificate).getFirst().getNotAfter().toInstant().getEpochSecond();
+
+    try (HttpClient client = client()) {
+      MetricsPage page = MetricsPage.parse(ask(client, "https", "/metrics").body());
+
+      assertThat(page.value("ottla_certificate_expiry_timestamp_seconds", "shown_to", "clients"))
+          .isEqualTo((double) endSeconds);
+    }
+  }
+
   private BigInteger serialNumber() throws Exception {
     try (HttpClient client = client()) {
       X509Certificate shown =

@@ -93,7 +93,10 @@ public final class Settings {
               + " changes.");
 
   public static final Setting<Path> TLS_KEY =
-      without("tls.key", ValueType.path(), "The private key of the certificate (PEM, PKCS #8).");
+      without(
+          "tls.key",
+          ValueType.path(),
+          "The private key of the certificate (PEM, without a password).");
 
   public static final Setting<Path> TLS_CLIENT_CA =
       without(
