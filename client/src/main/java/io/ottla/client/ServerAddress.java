@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -31,10 +32,28 @@ public record ServerAddress(
     @Nullable Path clientCertificate,
     @Nullable Path clientKey,
     List<URI> others) {
-  /** Checks that there is a URL. */
+  /** An authority whose host is a name of any kind, such as that of a container. */
+  private static final Pattern NAMED = Pattern.compile("([^@]*@)?[\\w.-]+(:\\d{1,5})?");
+
+  /** Checks that each URL is of HTTP or HTTPS, and has a host. */
   public ServerAddress {
-    Objects.requireNonNull(url, "url");
     others = List.copyOf(others);
+    check(Objects.requireNonNull(url, "url"));
+    others.forEach(ServerAddress::check);
+  }
+
+  private static void check(URI url) {
+    String authority = url.getRawAuthority();
+    boolean hasHost =
+        url.getHost() != null || (authority != null && NAMED.matcher(authority).matches());
+    if (!hasHost || !("http".equals(url.getScheme()) || "https".equals(url.getScheme()))) {
+      throw new IllegalArgumentException(
+          "not an address such as http://127.0.0.1:8080: " + shown(url));
+    }
+  }
+
+  private static String shown(URI url) {
+    return url.toString().replaceFirst("//[^/@]*@", "//");
   }
 
   /**
@@ -89,7 +108,7 @@ public record ServerAddress(
   @Override
   public String toString() {
     return Stream.concat(Stream.of(url), others.stream())
-        .map(each -> each.toString().replaceFirst("//[^/@]*@", "//"))
+        .map(ServerAddress::shown)
         .collect(Collectors.joining(","));
   }
 }

@@ -13,7 +13,6 @@ import io.ottla.peer.SocketService;
 import io.ottla.replication.network.ClusterNetwork;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.net.URI;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -340,10 +339,7 @@ public final class Nodes implements AutoCloseable {
 
   /** Returns where clients reach a node; empty while it does not answer. */
   public Optional<NodeAddress> addressOf(int node) {
-    return watch
-        .member(node)
-        .map(word -> URI.create(word.url()))
-        .map(url -> new NodeAddress(url.getHost(), url.getPort()));
+    return watch.member(node).map(word -> NodeAddress.ofUrl(word.url()));
   }
 
   /** Connects a cluster's brokers on other nodes with the one here, until {@link #disconnect}. */

@@ -88,4 +88,11 @@ class NodeWordTest {
 
     assertThat(NodeJson.readWord(ByteBuffer.wrap(newer.getBytes(UTF_8)))).isEqualTo(word);
   }
+
+  @Test
+  void aNodesAddressMayBeTheNameOfAContainer() {
+    assertThat(NodeAddress.ofUrl("http://my_ottla_1:8080"))
+        .isEqualTo(new NodeAddress("my_ottla_1", 8080));
+    assertThat(NodeAddress.ofUrl("https://[::1]:8443")).isEqualTo(new NodeAddress("::1", 8443));
+  }
 }

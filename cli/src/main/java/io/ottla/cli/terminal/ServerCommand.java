@@ -1,10 +1,7 @@
 package io.ottla.cli.terminal;
 
 import io.ottla.client.ServerAddress;
-import java.net.URI;
-import java.net.URISyntaxException;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -99,23 +96,14 @@ public abstract class ServerCommand implements Callable<Integer> {
   }
 
   private static ServerAddress address(String url) {
-    if (Arrays.stream(url.split(",", -1)).allMatch(ServerCommand::isUrl)) {
-      return ServerAddress.of(url);
-    }
-    throw CommandFailure.usage(
-        "not the URL of a server, such as "
-            + DEFAULT_URL
-            + ": "
-            + url.replaceFirst("//[^/@]*@", "//"));
-  }
-
-  private static boolean isUrl(String text) {
     try {
-      URI uri = new URI(text.strip());
-      return uri.getHost() != null
-          && ("https".equals(uri.getScheme()) || "http".equals(uri.getScheme()));
-    } catch (URISyntaxException e) {
-      return false;
+      return ServerAddress.of(url);
+    } catch (IllegalArgumentException e) {
+      throw CommandFailure.usage(
+          "not the URL of a server, such as "
+              + DEFAULT_URL
+              + ": "
+              + url.replaceAll("//[^/@]*@", "//"));
     }
   }
 

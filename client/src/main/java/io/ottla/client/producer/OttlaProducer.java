@@ -8,6 +8,8 @@ import io.ottla.client.wire.Durations;
 import io.ottla.client.wire.Transport;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * the same. Records wait in a buffer of limited size: {@link #send} blocks while it is full. No
  * record is dropped silently: every future is completed exactly once.
  *
+ * <p>The producer keeps no program alive. If a program ends without {@link #close} while records
+ * wait, they may be lost, and a line on standard error says so.
+ *
  * <p>Callbacks and the actions that depend on futures run on the producer's own thread, which does
  * nothing else meanwhile. They may send, which never blocks there, but may not flush. Their
  * exceptions are logged and affect no other record.
@@ -28,6 +33,9 @@ public final class OttlaProducer implements AutoCloseable {
   /** The longest wait for callbacks, once all records are answered or given up. */
   private static final long GIVING_UP_MILLIS = 1_000;
 
+  /** The time in which a program's own shutdown hook may begin to close a producer. */
+  private static final long OTHER_HOOKS_MILLIS = 1_000;
+
   private final ProducerConfig config;
   private final Topics topics;
   private final Accumulator accumulator;
@@ -35,6 +43,8 @@ public final class OttlaProducer implements AutoCloseable {
   private final DeferredSends deferred;
   private final Sender sender;
   private final Thread thread;
+  private final Thread atExit = new Thread(this::warnUnlessClosed, "ottla-producer-exit");
+  private final CountDownLatch closing = new CountDownLatch(1);
 
   /**
    * Creates a producer and starts its thread. Sends nothing before the first record.
@@ -56,6 +66,29 @@ public final class OttlaProducer implements AutoCloseable {
     this.thread = new Thread(sender, "ottla-producer");
     thread.setDaemon(true);
     thread.start();
+    try {
+      Runtime.getRuntime().addShutdownHook(atExit);
+    } catch (IllegalStateException e) {
+      // The program is ending already.
+    }
+  }
+
+  /**
+   * Writes to standard error, as logs may be closed by then. Another hook may close this producer.
+   */
+  private void warnUnlessClosed() {
+    long waiting = metrics().recordsWaiting();
+    try {
+      if (waiting > 0 && !closing.await(OTHER_HOOKS_MILLIS, TimeUnit.MILLISECONDS)) {
+        System.err.println(
+            "ottla: the program ends before "
+                + waiting
+                + " records are answered, so they may be lost; OttlaProducer.close() waits for"
+                + " them");
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   /**
@@ -288,6 +321,12 @@ public final class OttlaProducer implements AutoCloseable {
    * @param timeout the longest time to wait
    */
   public void close(Duration timeout) {
+    closing.countDown();
+    try {
+      Runtime.getRuntime().removeShutdownHook(atExit);
+    } catch (IllegalStateException e) {
+      // The program is ending already.
+    }
     if (Thread.currentThread() == thread) {
       accumulator.close();
       return;

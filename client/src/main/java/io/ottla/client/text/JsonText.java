@@ -104,7 +104,7 @@ public final class JsonText {
     }
   }
 
-  /** Returns whether a name has half a surrogate pair, which the server does not accept. */
+  /** Returns whether a name has half a surrogate pair, which parsers may refuse. */
   private static boolean isBroken(String name) {
     int unit = 0;
     while (unit < name.length()) {

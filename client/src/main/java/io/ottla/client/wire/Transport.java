@@ -5,7 +5,13 @@ import io.ottla.client.RequestListener;
 import io.ottla.client.ServerAddress;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.ProxySelector;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.net.http.HttpClient;
 import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
@@ -33,8 +39,8 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -92,7 +98,7 @@ public final class Transport implements AutoCloseable {
   public Transport(ServerAddress server, @Nullable RequestListener listener) {
     Json.load(); // if Jackson is missing, this fails here, not later as a missing answer
     URI url = server.url();
-    Stream.concat(Stream.of(url), server.others().stream()).forEach(each -> check(each, server));
+    Stream.concat(Stream.of(url), server.others().stream()).forEach(Transport::checkName);
     this.listener = listener;
     this.urls =
         Arrays.stream(server.toString().split(",", -1))
@@ -119,10 +125,39 @@ public final class Transport implements AutoCloseable {
     this.client = builder.build();
   }
 
-  private static void check(URI url, ServerAddress server) {
-    if (url.getHost() == null
-        || !("http".equals(url.getScheme()) || "https".equals(url.getScheme()))) {
-      throw new IllegalArgumentException("not an address such as http://127.0.0.1:8080: " + server);
+  private static void checkName(URI url) {
+    if (url.getHost() == null && "https".equals(url.getScheme())) {
+      throw OttlaException.of(
+          "untrusted_server",
+          "Java checks no certificate for a name such as "
+              + nameOf(url)
+              + ". Give the server another name, of letters, digits and hyphens.");
+    }
+  }
+
+  /** Returns the host of a URL for which {@link URI#getHost} has none. */
+  private static String nameOf(URI url) {
+    return url.getRawAuthority().replaceFirst(".*@", "").replaceFirst(":.*", "");
+  }
+
+  /**
+   * Returns the URI as Java's client takes it. That client refuses names such as {@code
+   * my_ottla_1}, so it gets the address that the name has now.
+   */
+  private static URI reachable(String text) throws ConnectException {
+    URI uri = URI.create(text);
+    if (uri.getHost() != null) {
+      return uri;
+    }
+    String name = nameOf(uri);
+    try {
+      String address = InetAddress.getByName(name).getHostAddress();
+      String host = address.contains(":") ? "[" + address + "]" : address;
+      return URI.create("http://" + host + text.substring(("http://" + name).length()));
+    } catch (UnknownHostException e) {
+      ConnectException unsent = new ConnectException(e.getMessage());
+      unsent.initCause(new UnresolvedAddressException()); // as Java's client reports it
+      throw unsent;
     }
   }
 
@@ -130,10 +165,13 @@ public final class Transport implements AutoCloseable {
     if (server.token() != null) {
       return "Bearer " + server.token();
     }
-    String user = server.url().getUserInfo();
-    return user == null
+    String authority = server.url().getAuthority();
+    int end = authority.lastIndexOf('@');
+    return end < 0
         ? null
-        : "Basic " + Base64.getEncoder().encodeToString(user.getBytes(StandardCharsets.UTF_8));
+        : "Basic "
+            + Base64.getEncoder()
+                .encodeToString(authority.substring(0, end).getBytes(StandardCharsets.UTF_8));
   }
 
   /** Returns a context with the server's own certificates; where it has none, the usual ones. */
@@ -222,8 +260,7 @@ public final class Transport implements AutoCloseable {
    */
   public InputStream download(Request request) {
     HttpResponse<InputStream> response =
-        sendNow(
-            request, url -> head(request, BodyPublishers.noBody(), url).timeout(request.timeout()));
+        sendNow(request, head(request, BodyPublishers.noBody()).timeout(request.timeout()));
     if (response.statusCode() >= 300) {
       throw whole(request, response).failure();
     }
@@ -237,16 +274,17 @@ public final class Transport implements AutoCloseable {
    */
   public Response upload(Request request, InputStream body) {
     BodyPublisher once = new SentOnce(BodyPublishers.ofInputStream(() -> body));
-    return whole(request, sendNow(request, url -> head(request, once, url)));
+    return whole(request, sendNow(request, head(request, once)));
   }
 
-  private HttpResponse<InputStream> sendNow(
-      Request request, Function<String, HttpRequest.Builder> builder) {
+  private HttpResponse<InputStream> sendNow(Request request, HttpRequest.Builder head) {
     for (int tried = 1; ; tried++) {
       int at = current.get();
       try {
         HttpResponse<InputStream> response =
-            client.send(builder.apply(urls.get(at)).build(), BodyHandlers.ofInputStream());
+            client.send(
+                head.uri(reachable(urls.get(at) + request.target())).build(),
+                BodyHandlers.ofInputStream());
         answered(at, response.statusCode());
         return response;
       } catch (InterruptedException e) {
@@ -274,7 +312,7 @@ public final class Transport implements AutoCloseable {
 
   /** Returns whether a request has failed before anything of it was sent. */
   private static boolean isUnsent(Throwable failure) {
-    return cause(failure) instanceof java.net.ConnectException
+    return cause(failure) instanceof ConnectException
         || cause(failure) instanceof HttpConnectTimeoutException;
   }
 
@@ -316,10 +354,13 @@ public final class Transport implements AutoCloseable {
             ? BodyPublishers.noBody()
             : new SentOnce(BodyPublishers.ofByteArray(request.body()));
     int at = current.get();
-    HttpRequest.Builder builder = head(request, body, urls.get(at)).timeout(request.timeout());
+    HttpRequest.Builder head = head(request, body).timeout(request.timeout());
     CompletableFuture<HttpResponse<byte[]>> sent;
     try {
-      sent = client.sendAsync(builder.build(), BodyHandlers.ofByteArray());
+      head.uri(reachable(urls.get(at) + request.target()));
+      sent = client.sendAsync(head.build(), BodyHandlers.ofByteArray());
+    } catch (ConnectException e) {
+      sent = CompletableFuture.failedFuture(e);
     } catch (RejectedExecutionException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -340,9 +381,8 @@ public final class Transport implements AutoCloseable {
             });
   }
 
-  private HttpRequest.Builder head(Request request, BodyPublisher body, String url) {
-    HttpRequest.Builder builder =
-        HttpRequest.newBuilder(URI.create(url + request.target())).method(request.method(), body);
+  private HttpRequest.Builder head(Request request, BodyPublisher body) {
+    HttpRequest.Builder builder = HttpRequest.newBuilder().method(request.method(), body);
     request.headers().forEach(builder::header);
     if (authorization != null) {
       builder.header("Authorization", authorization);
@@ -367,7 +407,18 @@ public final class Transport implements AutoCloseable {
   }
 
   private String shown() {
-    return String.join(", ", urls);
+    return urls.stream().map(url -> url + proxyOf(url)).collect(Collectors.joining(", "));
+  }
+
+  /** Names the proxy that Java's settings choose for a URL; empty if they choose none. */
+  private static String proxyOf(String url) {
+    ProxySelector selector = ProxySelector.getDefault();
+    List<Proxy> proxies = selector == null ? List.of() : selector.select(URI.create(url));
+    return !proxies.isEmpty()
+            && proxies.get(0).type() == Proxy.Type.HTTP
+            && proxies.get(0).address() instanceof InetSocketAddress proxy
+        ? " through the proxy " + proxy.getHostString() + ":" + proxy.getPort()
+        : "";
   }
 
   private OttlaException failure(Throwable failure, @Nullable Request request) {
@@ -419,7 +470,7 @@ public final class Transport implements AutoCloseable {
     if (UntrustedServer.cause(cause, UnresolvedAddressException.class).isPresent()) {
       return "no host of that name is known";
     }
-    if (cause instanceof java.net.ConnectException) {
+    if (cause instanceof ConnectException) {
       return "nothing accepts connections there";
     }
     String message = cause.getMessage();

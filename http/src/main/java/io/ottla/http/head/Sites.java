@@ -48,7 +48,9 @@ public record Sites(
   public static boolean isOrigin(String text) {
     try {
       URI uri = new URI(text);
-      return uri.getHost() != null && text.equals(uri.getScheme() + "://" + uri.getRawAuthority());
+      // Java sees no host in a name with an underscore, but browsers do.
+      return new URI(text.replace('_', 'x')).getHost() != null
+          && text.equals(uri.getScheme() + "://" + uri.getRawAuthority());
     } catch (URISyntaxException e) {
       return false;
     }

@@ -62,6 +62,7 @@ class ValueTypeTest {
   void anAddressOfTheWebIsWhole() {
     assertThat(read(ValueType.url(), "https://id.example.org/realm"))
         .isEqualTo("https://id.example.org/realm");
+    assertThat(read(ValueType.origin(), "http://my_app_1:3000")).isEqualTo("http://my_app_1:3000");
     assertThat(read(ValueType.origin(), "https://app.example.org:8443"))
         .isEqualTo("https://app.example.org:8443");
     for (String text : List.of("nonsense", "id.example.org", "https://", "http://a b", "")) {

@@ -1,0 +1,120 @@
+package io.ottla.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.client.admin.OttlaAdmin;
+import io.ottla.client.producer.OttlaProducer;
+import io.ottla.client.producer.ProducerConfig;
+import io.ottla.client.producer.ProducerRecord;
+import io.ottla.testkit.FakeServer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What depends on the options of a program's Java, or on the program's end. */
+class WholeProgramTest {
+  @TempDir private Path directory;
+  @AutoClose private FakeServer server;
+
+  @BeforeEach
+  void start() throws IOException {
+    server = FakeServer.start();
+    server.answer("GET /cluster", 200, "{\"clusters\":[]}");
+    server.answer(
+        "GET /topic/t",
+        200,
+        "{\"name\":\"t\",\"cluster\":\"c\",\"num_partitions\":1,\"partitions\":[{\"partition\":0}]}");
+  }
+
+  /** Lists the clusters at each of its URLs. */
+  static final class Lister {
+    public static void main(String[] urls) {
+      for (String url : urls) {
+        try (OttlaAdmin admin = new OttlaAdmin(url)) {
+          System.out.println("clusters: " + admin.listClusters());
+        } catch (OttlaException e) {
+          System.out.println(e.getMessage());
+        }
+      }
+    }
+  }
+
+  /** Sends by two producers, and closes only one of them, in a shutdown hook. */
+  static final class Forgetful {
+    public static void main(String[] urls) {
+      var config = ProducerConfig.builder(urls[0]).linger(Duration.ofSeconds(20)).build();
+      OttlaProducer forgotten = new OttlaProducer(config);
+      OttlaProducer closed = new OttlaProducer(config);
+      Runtime.getRuntime().addShutdownHook(new Thread(() -> closed.close(Duration.ZERO)));
+      var unused = closed.send(ProducerRecord.ofJson("t", "k", "1"));
+      for (int i = 0; i < 100; i++) {
+        unused = forgotten.send(ProducerRecord.ofJson("t", "k", "1"));
+      }
+    }
+  }
+
+  private List<String> printedBy(Class<?> program, List<String> options, String... arguments)
+      throws IOException, InterruptedException {
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));
+    command.addAll(options);
+    command.addAll(List.of("-cp", System.getProperty("java.class.path"), program.getName()));
+    command.addAll(List.of(arguments));
+    Path printed = directory.resolve("printed");
+    ProcessBuilder builder = new ProcessBuilder(command);
+    builder.environment().remove("JAVA_TOOL_OPTIONS");
+    Process process = builder.redirectErrorStream(true).redirectOutput(printed.toFile()).start();
+    try {
+      assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
+    } finally {
+      process.destroyForcibly();
+    }
+    return Files.readAllLines(printed);
+  }
+
+  @Test
+  void aProgramThatEndsBeforeItsRecordsAreAnsweredIsWarned() throws Exception {
+    assertThat(printedBy(Forgetful.class, List.of(), server.url().toString()))
+        .singleElement()
+        .asString()
+        .contains("100 records", "close()");
+  }
+
+  @Test
+  void aDeadProxyIsNamed() throws Exception {
+    List<String> proxy = List.of("-Dhttp.proxyHost=127.0.0.1", "-Dhttp.proxyPort=1");
+
+    List<String> printed =
+        printedBy(Lister.class, proxy, "http://events.invalid:8080", "http://localhost:2");
+
+    assertThat(printed).hasSize(2);
+    assertThat(printed.get(0)).contains("events.invalid:8080 through the proxy 127.0.0.1:1");
+    assertThat(printed.get(1)).contains("nothing accepts connections").doesNotContain("proxy");
+  }
+
+  @Test
+  void namesOfContainersAreReached() throws Exception {
+    Path hosts = Files.writeString(directory.resolve("hosts"), "127.0.0.1 my_ottla_1 ottla.1.2x\n");
+    int port = server.url().getPort();
+
+    List<String> printed =
+        printedBy(
+            Lister.class,
+            List.of("-Djdk.net.hosts.file=" + hosts),
+            "http://my_ottla_1:" + port,
+            "http://gone_1:" + port + ",http://ottla.1.2x:" + port + "/",
+            "https://my_ottla_1:" + port);
+
+    assertThat(printed).hasSize(3).startsWith("clusters: []", "clusters: []");
+    assertThat(printed.get(2)).contains("certificate", "another name");
+  }
+}
