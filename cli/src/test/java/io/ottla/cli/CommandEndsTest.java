@@ -165,6 +165,21 @@ class CommandEndsTest {
   }
 
   @Test
+  void aHostsNameMayHaveAnUnderscore() {
+    assertThat(shell.run("topic", "list", "--url", "http://no_such_host.invalid:8080").err())
+        .contains("no host of that name is known");
+  }
+
+  @Test
+  void whatAServerSaysCannotSteerATerminal() {
+    shell.server.answer("GET /topic/liked", 200, Shell.TOPIC.replace("lz4", "\\u001b[2J"));
+    shell.server.answer("GET /topic/t", 404, "{\"code\":\"c\",\"detail\":\"\\u001b[2J\"}");
+
+    assertThat(shell.runOn("12", "", "topic", "describe", "liked").out()).contains("\\x1b[2J");
+    assertThat(shell.runOn("12", "", "topic", "describe", "t").err()).contains("\\x1b[2J");
+  }
+
+  @Test
   void whatAllCommandsKnowMayStandBeforeThem() {
     shell.server.answer("GET /topic?cluster=c1", 200, "{\"topics\":[]}");
     String url = shell.server.url().toString();

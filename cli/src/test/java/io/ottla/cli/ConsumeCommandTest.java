@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cli.Shell.Ended;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
 import org.junit.jupiter.api.AutoClose;
@@ -94,6 +96,36 @@ class ConsumeCommandTest {
     Ended ended = shell.run("consume", "liked", "-p1", "-f", "%T-%p@%o %t\\t%k=%v %h 100%%\\n");
 
     assertThat(ended.out()).isEqualTo("liked-1@5 20\tk5={\"x\": [1,\"}\"]} h=x 100%\n");
+  }
+
+  @Test
+  void aTerminalIsShownControlCharactersAndAPipeGetsThem() {
+    String text = "\033[2J\r\té\u009b\177";
+    String base64 = Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8));
+    String event =
+        line(1, 5, 20, "\"" + base64 + "\"")
+            .replace("\"value\"", "\"value_base64\"")
+            .replace("\"k5\"", "\"\\u0007\u009b\"")
+            .replace("\"x\"", "\"\\u001b\"");
+    has(QUERY + "&partition=1&offset=5", 7, event);
+
+    assertThat(shell.runOn("1", "", "consume", "liked", "-p1").out())
+        .isEqualTo("\\x1b[2J\\x0d\té\\u009b\\u007f\n");
+    assertThat(shell.runOn("1", "", "consume", "liked", "-p1", "-f", "\\x1b[1m%k %h").out())
+        .isEqualTo("\033[1m\\x07\\u009b h=\\x1b");
+    assertThat(shell.runOn("1", "", "consume", "liked", "-p1", "--json").out())
+        .isEqualTo(event.replace("\u009b", "\\u009b") + "\n");
+    assertThat(shell.run("consume", "liked", "-p1").out()).isEqualTo(text + "\n");
+  }
+
+  @Test
+  void aTerminalIsShownBytesThatAreNoText() {
+    has(
+        QUERY + "&partition=1&offset=5",
+        7,
+        line(1, 5, 20, "\"m2HD\"").replace("\"value\"", "\"value_base64\""));
+
+    assertThat(shell.runOn("1", "", "consume", "liked", "-p1").out()).isEqualTo("\\x9ba\\xc3\n");
   }
 
   @Test

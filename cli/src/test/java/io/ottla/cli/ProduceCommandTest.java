@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cli.Shell.Ended;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -60,6 +62,22 @@ class ProduceCommandTest {
     assertThat(ended.err()).startsWith("3 events committed in ").contains("(19 bytes read");
     assertThat(sent()).contains("\"value\":{\"a\":1}", "\"value\":[2]", "\"value\":\"last\"");
     assertThat(sent().indexOf("[2]")).isBetween(sent().indexOf("{\"a\""), sent().indexOf("last"));
+  }
+
+  @Test
+  void aCompressedFileIsNotTakenForLines(@TempDir Path directory) throws IOException {
+    Path file = directory.resolve("file.gz");
+    try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(file))) {
+      out.write(new byte[] {'1', '\n', '2', '\n'});
+    }
+
+    Ended ended = shell.run("produce", "liked", file.toString());
+
+    assertThat(ended.exitCode()).isEqualTo(1);
+    assertThat(ended.err()).contains("compressed", "gzip -dc");
+    assertThat(sent()).isEmpty();
+    assertThat(shell.run("produce", "liked", file.toString(), "--whole").exitCode()).isZero();
+    assertThat(shell.runOn("", "BZh is text\n", "produce", "liked").exitCode()).isZero();
   }
 
   @Test

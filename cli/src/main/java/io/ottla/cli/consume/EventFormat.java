@@ -95,7 +95,16 @@ final class EventFormat {
   }
 
   private static Function<JsonEvent, byte[]> literal(byte[] bytes) {
-    return _ -> bytes;
+    return new Literal(bytes);
+  }
+
+  /** A part that the user has written, who may well mean to steer the terminal with it. */
+  @SuppressWarnings("ArrayRecordComponent")
+  private record Literal(byte[] bytes) implements Function<JsonEvent, byte[]> {
+    @Override
+    public byte[] apply(JsonEvent event) {
+      return bytes;
+    }
   }
 
   private static Function<JsonEvent, byte[]> value(byte[] none) {
@@ -154,8 +163,10 @@ final class EventFormat {
   void print(Console console, JsonEvent event) {
     for (Function<JsonEvent, byte[]> part : parts) {
       byte[] bytes = part.apply(event);
-      if (bytes != null) {
+      if (part instanceof Literal) {
         console.write(bytes);
+      } else if (bytes != null) {
+        console.show(bytes);
       }
     }
   }

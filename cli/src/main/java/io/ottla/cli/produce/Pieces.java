@@ -5,6 +5,8 @@ import io.ottla.cli.terminal.CommandFailure;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +16,17 @@ import org.jspecify.annotations.Nullable;
 final class Pieces {
   private static final int FIRST_BUFFER_BYTES = 64 * 1024;
   private static final int LONGEST_BYTES = 16 * 1024 * 1024;
+  private static final int MAGIC_BYTES = 10;
+
+  /** The commands that unpack files, by a pattern of the files' first bytes in hexadecimal. */
+  private static final Map<String, String> UNPACKERS =
+      Map.of(
+          "1f8b08", "gzip -dc",
+          "28b52ffd", "zstd -dc",
+          "fd377a585a00", "xz -dc",
+          "425a683.314159265359", "bzip2 -dc",
+          "04224d18", "lz4 -dc",
+          "504b0304", "funzip");
 
   private final InputStream in;
   private final byte[] delimiter;
@@ -80,10 +93,27 @@ final class Pieces {
   /** Returns the piece that ends at {@code until}; the next one begins at {@code rest}. */
   private byte[] piece(int until, int rest) {
     byte[] piece = Arrays.copyOfRange(buffer, from, until);
+    if (count == 0 && isLineFeed) {
+      refuseCompressed(piece);
+    }
     bytes += rest - from;
     from = rest;
     count++;
     return piece;
+  }
+
+  /** Refuses an input that begins as a compressed file does. Its "lines" would be of no use. */
+  private static void refuseCompressed(byte[] firstLine) {
+    String start = HexFormat.of().formatHex(firstLine, 0, Math.min(firstLine.length, MAGIC_BYTES));
+    UNPACKERS.forEach(
+        (magic, command) -> {
+          if (start.matches(magic + ".*")) {
+            throw CommandFailure.failed(
+                "the input is compressed, and nothing was sent: pipe it through `"
+                    + command
+                    + "`, or send it as one value with --whole");
+          }
+        });
   }
 
   /**

@@ -117,17 +117,25 @@ public final class Console {
     return line.toString(StandardCharsets.UTF_8);
   }
 
-  /** Returns the text in bold if the output is a terminal and {@code NO_COLOR} is not set. */
-  String emphasized(String text) {
-    return outIsTerminal && variable("NO_COLOR") == null ? "\u001B[1m" + text + "\u001B[0m" : text;
+  /** Writes a line, in bold if the output is a terminal and {@code NO_COLOR} is not set. */
+  void heading(String text) {
+    boolean isBold = outIsTerminal && variable("NO_COLOR") == null;
+    write(
+        ((isBold ? "\u001B[1m" + text + "\u001B[0m" : text) + '\n')
+            .getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Writes a line of data. */
+  /** Writes a line of data, as {@link #show} does. */
   public void line(String text) {
-    write((text + '\n').getBytes(StandardCharsets.UTF_8));
+    show((text + '\n').getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Writes data. */
+  /** Writes data that others have made. A terminal gets its control characters as escapes. */
+  public void show(byte[] bytes) {
+    write(outIsTerminal ? Escapes.harmless(bytes) : bytes);
+  }
+
+  /** Writes data as it is. */
   public void write(byte[] bytes) {
     try {
       out.write(bytes);
@@ -188,7 +196,7 @@ public final class Console {
 
   /** Prints a message, which is not data. */
   public void say(String message) {
-    err.println(message);
+    err.println(errIsTerminal ? Escapes.harmless(message) : message);
   }
 
   /** Prints a message without a line end, so that the next message may overwrite it. */

@@ -1,7 +1,11 @@
 package io.ottla.cli.terminal;
 
 import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CharsetDecoder;
 import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
 
 /** Bytes as they are written on a command line: {@code \n}, {@code \t}, {@code \r}, {@code \0}. */
 public final class Escapes {
@@ -27,6 +31,39 @@ public final class Escapes {
     }
     bytes.writeBytes(text.substring(from).getBytes(StandardCharsets.UTF_8));
     return bytes.toByteArray();
+  }
+
+  /**
+   * Returns bytes that cannot steer a terminal. Control characters but for tabs and line feeds
+   * become escapes, and so do bytes that are not UTF-8. JSON without such bytes stays JSON.
+   */
+  static byte[] harmless(byte[] bytes) {
+    CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
+    ByteBuffer in = ByteBuffer.wrap(bytes);
+    CharBuffer text = CharBuffer.allocate(bytes.length);
+    StringBuilder shown = new StringBuilder(bytes.length);
+    while (in.hasRemaining()) {
+      boolean isStuck = decoder.decode(in, text.clear(), true).isError();
+      shown.append(harmless(text.flip().toString()));
+      if (isStuck) {
+        shown.append("\\x").append(HexFormat.of().toHexDigits(in.get()));
+      }
+    }
+    return shown.toString().getBytes(StandardCharsets.UTF_8);
+  }
+
+  /** Returns a text that cannot steer a terminal. */
+  static String harmless(String text) {
+    StringBuilder shown = new StringBuilder(text.length());
+    for (int i = 0; i < text.length(); i++) {
+      char c = text.charAt(i);
+      if (!Character.isISOControl(c) || c == '\t' || c == '\n') {
+        shown.append(c);
+      } else {
+        shown.append(c < ' ' ? "\\x" : "\\u00").append(HexFormat.of().toHexDigits((byte) c));
+      }
+    }
+    return shown.toString();
   }
 
   private static char escaped(char letter) {

@@ -41,7 +41,7 @@ public final class Table {
         numbers[i] &= isNumber(row[i]);
       }
     }
-    console.line(console.emphasized(line(header, widths, numbers)));
+    console.heading(line(header, widths, numbers));
     rows.forEach(row -> console.line(line(row, widths, numbers)));
   }
 
