@@ -3,6 +3,7 @@ package io.ottla.http.console;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
+import io.ottla.http.reply.Gzip;
 import io.ottla.http.reply.Reply;
 import io.ottla.http.request.Request;
 import io.ottla.http.request.RequestHandler;
@@ -56,7 +57,7 @@ public final class GetConsole implements RequestHandler {
   }
 
   private static Reply whole(ConsoleFile file, Request request) {
-    return request.headers().list("Accept-Encoding").contains("gzip")
+    return Gzip.isWanted(request.headers())
         ? Reply.bytes(file.contentType(), file.zipped()).with("Content-Encoding", "gzip")
         : Reply.bytes(file.contentType(), file.bytes());
   }

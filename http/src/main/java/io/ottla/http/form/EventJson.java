@@ -139,7 +139,7 @@ public final class EventJson {
     int from = out.lengthBytes();
     out.raw(value);
     switch (Json.oneValue(out.array(), from, out.lengthBytes())) {
-      case NOT_JSON -> {
+      case NOT_JSON, BROKEN_NAME -> {
         out.truncateTo(before);
         writeOther(out, value, text);
       }

@@ -4,6 +4,7 @@ import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.append.Event;
 import io.ottla.http.json.Ascii;
 import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.json.Json;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.json.Utf8;
 import io.ottla.log.batch.Header;
@@ -246,7 +247,7 @@ final class EventParser {
     List<Header> read = new ArrayList<>();
     Set<String> names = new HashSet<>();
     while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
-      String header = parser.currentName();
+      String header = Json.name(parser, body, tokenStartBytes());
       if (!names.add(header)) {
         throw InvalidJsonException.field(
             name, "A header is given twice; repeated ones go into \"header_list\".");

@@ -55,7 +55,22 @@ public final class Json {
   }
 
   public static JsonParser parser(JsonFactory factory, byte[] bytes, int from, int to) {
-    return factory.createParser(ObjectReadContext.empty(), bytes, from, to - from);
+    return MendedNames.mayBeNeeded(bytes, from, to)
+        ? factory.createParser(ObjectReadContext.empty(), new MendedNames(bytes, from, to))
+        : factory.createParser(ObjectReadContext.empty(), bytes, from, to - from);
+  }
+
+  /**
+   * Returns the name that a parser of {@code bytes} stands on, as it was written. The parser itself
+   * has U+FFFD in place of half a surrogate pair.
+   *
+   * @param quoteAt the position of the name's opening quote
+   */
+  public static String name(JsonParser parser, byte[] bytes, int quoteAt) {
+    String name = parser.currentName();
+    return name.indexOf(0xfffd) < 0
+        ? name
+        : string(bytes, quoteAt, KeyPointer.afterString(bytes, quoteAt));
   }
 
   /** Returns the text of the quoted string {@code bytes[from, to)}, which is known to be valid. */

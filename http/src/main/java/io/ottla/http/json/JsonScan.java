@@ -32,6 +32,7 @@ public final class JsonScan {
 
   private long highBits;
   private boolean breaksLines;
+  private boolean hasBrokenName;
 
   public JsonScan(byte[] bytes, int to, int maxDepth) {
     this.bytes = bytes;
@@ -43,6 +44,10 @@ public final class JsonScan {
   public enum Finding {
     /** The text is not one JSON value. */
     NOT_JSON,
+    /**
+     * The text is one JSON value with half a surrogate pair in a name, which parsers may refuse.
+     */
+    BROKEN_NAME,
     /** The text is one JSON value, without line breaks. */
     ONE_LINE,
     /** The text is one JSON value, with line breaks between its tokens. */
@@ -64,6 +69,9 @@ public final class JsonScan {
     JsonScan scan = new JsonScan(bytes, to, maxDepth);
     if (!scan.isValue(from) || (scan.highBits != 0 && !Utf8.isValid(bytes, from, to))) {
       return Finding.NOT_JSON;
+    }
+    if (scan.hasBrokenName) {
+      return Finding.BROKEN_NAME;
     }
     return scan.breaksLines ? Finding.LINES : Finding.ONE_LINE;
   }
@@ -245,8 +253,7 @@ public final class JsonScan {
    * Returns the position behind the closing quote of a string whose opening quote stands before
    * {@code from}.
    *
-   * @param name whether the string is a member's name, in which the parser refuses broken surrogate
-   *     pairs
+   * @param name whether the string is a member's name, in which broken surrogate pairs are noted
    */
   private int string(int from, boolean name) {
     int at = from;
@@ -306,7 +313,7 @@ public final class JsonScan {
         int unit = unit(at + 1);
         boolean surrogate =
             name && unit >= Character.MIN_SURROGATE && unit <= Character.MAX_SURROGATE;
-        yield unit == NOT_JSON ? NOT_JSON : surrogate ? pair(at + 5, unit) : at + 5;
+        yield unit == NOT_JSON ? NOT_JSON : surrogate ? afterSurrogate(at + 5, unit) : at + 5;
       }
       default -> NOT_JSON;
     };
@@ -314,14 +321,14 @@ public final class JsonScan {
 
   /**
    * Returns the position behind the second half of a surrogate pair whose first half is {@code
-   * high}.
+   * high}; {@code at} if there is no pair.
    */
-  private int pair(int at, int high) {
+  private int afterSurrogate(int at, int high) {
     boolean escapes = at + 1 < to && bytes[at] == '\\' && bytes[at + 1] == 'u';
     int low = escapes && high < Character.MIN_LOW_SURROGATE ? unit(at + 2) : NOT_JSON;
-    return low >= Character.MIN_LOW_SURROGATE && low <= Character.MAX_LOW_SURROGATE
-        ? at + 6
-        : NOT_JSON;
+    boolean isPair = low >= Character.MIN_LOW_SURROGATE && low <= Character.MAX_LOW_SURROGATE;
+    hasBrokenName |= !isPair;
+    return isPair ? at + 6 : at;
   }
 
   /** Reads four hexadecimal digits. */

@@ -30,6 +30,7 @@ import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.relay.Relay;
 import io.ottla.http.reply.ClientWatch;
+import io.ottla.http.reply.Gzip;
 import io.ottla.http.reply.Reply;
 import io.ottla.http.reply.ReplyHead;
 import io.ottla.http.reply.ReplyWriter;
@@ -208,7 +209,11 @@ final class Dispatcher {
       boolean closes = interrupted || stopping || !request.persists() || !body.isWhole();
       ReplyWriter writer = new ReplyWriter(slowClients, client);
       switch (reply) {
-        case Reply.Whole there -> writer.send(there, request.isHead(), after(request, closes));
+        case Reply.Whole there ->
+            writer.send(
+                Gzip.ifWanted(there, new RequestHeaders(request.headers()), memory.answer()),
+                request.isHead(),
+                after(request, closes));
         case Reply.Streamed streamed -> {
           stream(streamed, request, writer, memory.answer());
           return false;

@@ -4,7 +4,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.http.api.Api.Answer;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.util.List;
+import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -173,5 +180,57 @@ class FormatsTest {
   void everyDocumentEndsItsLine() {
     assertThat(api.get("/health/live").text()).endsWith("}\n");
     assertThat(api.get("/nowhere").text()).endsWith("}\n");
+  }
+
+  @Test
+  void halfASurrogatePairIsTakenInANameAsInAString() {
+    api.post("/topic", "{\"name\":\"halves\",\"partitions\":1}").ok(201);
+    String value = "{\"\\ud800\":0,\"a\\\\ud800\":{\"\\uDC00\\ud83d\\ude00\\ud83d\" :\"\\ud800\"}}";
+    value = "[\"" + "x".repeat(20_000) + "\"," + value + ",1]"; // beyond the parser's buffer
+    String simple = "\"value\":" + value + "}";
+    String full = "\"timestamp\":5,\"headers\":{\"\\ufffd\\ud83d\\ude00\":\"x\"}," + simple;
+
+    lines("topic=halves&lines=value", value).ok(201);
+    for (String event : List.of(simple, full)) {
+      lines("topic=halves", "{" + event).ok(201);
+      api.post("/events", "{\"topic\":\"halves\"," + event).ok(201);
+    }
+
+    JsonNode events = api.get("/events?topic=halves&partition=0&text=true").ok(200).get("events");
+    assertThat(events.findValuesAsString("value_text")).hasSize(5).containsOnly(value);
+    assertThat(events.get(4).get("headers").propertyNames()).containsExactly("\ufffd\ud83d\ude00");
+    lines("topic=halves", "{\"headers\":{\"\\ud800\":\"x\"},\"value\":1}").invalid("headers");
+    lines("topic=halves", "{\"key\":\"\\ud800\",\"timestamp\":5," + simple).invalid("key");
+  }
+
+  @Test
+  void aLargeAnswerIsCompressedForWhoAsks() throws IOException, InterruptedException {
+    api.post("/topic", "{\"name\":\"large\",\"partitions\":1}").ok(201);
+    lines("topic=large&lines=value", "{\"a\":1}\n".repeat(400)).ok(201);
+    String events = "/events?topic=large&partition=0";
+
+    HttpResponse<byte[]> zipped = get(events, "br;q=1.0, GZIP;q=0.5");
+
+    assertThat(zipped.headers().firstValue("Content-Encoding")).hasValue("gzip");
+    assertThat(zipped.headers().firstValue("Vary")).hasValue("Accept-Encoding");
+    assertThat(new GZIPInputStream(new ByteArrayInputStream(zipped.body())).readAllBytes())
+        .isEqualTo(api.get(events).text().getBytes(UTF_8))
+        .hasSizeGreaterThan(5 * zipped.body().length);
+    assertThat(get("/metrics", "gzip").headers().firstValue("Content-Encoding")).hasValue("gzip");
+    for (String other : List.of("identity", "br", "gzip;q=0", "gzip; q=0.0, *")) {
+      assertThat(get(events, other).headers().firstValue("Content-Encoding")).as(other).isEmpty();
+    }
+    assertThat(get("/health/live", "gzip").headers().firstValue("Content-Encoding")).isEmpty();
+  }
+
+  private static HttpResponse<byte[]> get(String path, String acceptEncoding)
+      throws IOException, InterruptedException {
+    try (HttpClient client = HttpClient.newHttpClient()) {
+      return client.send(
+          HttpRequest.newBuilder(served.url().resolve(path))
+              .header("Accept-Encoding", acceptEncoding)
+              .build(),
+          BodyHandlers.ofByteArray());
+    }
   }
 }
