@@ -86,6 +86,7 @@
     <!-- Only `mvn verify -Pfull` runs these, as together they take as long as all the others. `-Dtest` and `-Dit.test` run whatever they name. -->
     <slow.tests>
       **/BugPatternsTest.java, **/RecoveryModelTest.java, **/GroupRecoveryTest.java, **/LostDirectoriesTest.java, **/PowerCutTest.java,
+      **/SlowLinksTest.java, **/SlowNodesTest.java,
       **/GrowthTest.java, **/MovingLeadTest.java, **/ClientMemoryTest.java, **/SurvivingProducerTest.java, **/DocumentsIT.java, **/GrowthIT.java,
       **/RecoverIT.java, **/system/NodesIT.java, **/KafkaNodesIT.java, **/KafkaRollingStopsIT.java, **/KafkaProducerIT.java,
       **/KafkaExactlyOnceIT.java, **/BigGroupIT.java, **/ManyConnectionsIT.java, **/FullSharesIT.java, **/StreamResumeIT.java,

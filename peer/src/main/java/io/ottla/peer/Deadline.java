@@ -6,6 +6,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,10 +31,12 @@ final class Deadline implements AutoCloseable {
 
   private final Socket plain;
   private final long endNanos;
+  private final BooleanSupplier goesOn;
   private volatile boolean over;
 
-  private Deadline(Socket plain, Duration limit) {
+  private Deadline(Socket plain, Duration limit, BooleanSupplier goesOn) {
     this.plain = plain;
+    this.goesOn = goesOn;
     this.endNanos = System.nanoTime() + limit.toNanos();
   }
 
@@ -50,7 +53,7 @@ final class Deadline implements AutoCloseable {
 
   private static void endLate(long now) {
     for (Deadline due : RUNNING.stream().filter(each -> now - each.endNanos >= 0).toList()) {
-      if (RUNNING.remove(due)) { // else the work was done just now
+      if (!due.goesOn.getAsBoolean() && RUNNING.remove(due)) { // or the work was done just now
         due.over = true;
         Sockets.close(due.plain);
       }
@@ -58,7 +61,16 @@ final class Deadline implements AutoCloseable {
   }
 
   static Deadline start(Socket plain, Duration limit) {
-    Deadline deadline = new Deadline(plain, limit);
+    return start(plain, limit, () -> false);
+  }
+
+  /**
+   * Starts a limit that may be exceeded.
+   *
+   * @param goesOn asked again and again once the time is over; must not block
+   */
+  static Deadline start(Socket plain, Duration limit, BooleanSupplier goesOn) {
+    Deadline deadline = new Deadline(plain, limit, goesOn);
     RUNNING.add(deadline);
     return deadline;
   }

@@ -1,25 +1,51 @@
 package io.ottla.peer;
 
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.net.InetSocketAddress;
+import java.net.SocketTimeoutException;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The client of one service of another node. Each call has a connection for itself, which is kept
- * for the next call. Never repeats a call. Thread-safe.
+ * for the next call. Never repeats a call. Thread-safe; the monitor guards {@code idle} and {@code
+ * opening}, and is never held across I/O.
+ *
+ * <p>A handshake costs a busy machine far more than a call. So calls make one at a time, on a
+ * thread of its own. It goes on when its caller gives up, and the next call gets the connection.
+ * All limits grow while the node's answers are slow.
  */
 public final class PeerClient implements AutoCloseable {
   private static final Duration CONNECT_LIMIT = Duration.ofSeconds(2);
+  private static final Duration MOST_EXTRA = Duration.ofSeconds(8);
+
+  /** A limit grows by this multiple of the slowest recent answer. */
+  private static final int EXTRA_FACTOR = 3;
 
   private final Supplier<InetSocketAddress> address;
   private final Optional<PeerTls> tls;
   private final String service;
-  private final Deque<PeerConnection> idle = new ConcurrentLinkedDeque<>();
+  private final Slowness slowness = new Slowness();
+  private final Deque<PeerConnection> idle = new ArrayDeque<>();
+  private @Nullable Opening opening;
   private volatile boolean closed;
+
+  /** The time before which no connection for calls is tried, as the last one was refused. */
+  private volatile long restsUntilNanos = System.nanoTime();
+
+  /** One try to make a connection for calls. The client's monitor guards its field. */
+  private static final class Opening {
+    @Nullable IOException failure;
+  }
 
   /**
    * @param address asked for each connection, because a node may move
@@ -31,38 +57,122 @@ public final class PeerClient implements AutoCloseable {
     this.service = service;
   }
 
-  /** Opens a connection that belongs to the caller. */
-  public PeerConnection connect() throws IOException {
-    return PeerConnection.open(address.get(), tls, service, CONNECT_LIMIT);
+  /**
+   * Opens a connection that belongs to the caller.
+   *
+   * @param isWanted says whether a slow handshake is still worth waiting for; must not block
+   */
+  public PeerConnection connect(BooleanSupplier isWanted) throws IOException {
+    long begunNanos = System.nanoTime();
+    PeerConnection made = PeerConnection.open(address.get(), tls, service, CONNECT_LIMIT, isWanted);
+    slowness.answered(begunNanos, System.nanoTime());
+    return made;
+  }
+
+  /** Returns the time to wait for this node in place of the usual one. */
+  public Duration limit(Duration usual) {
+    Duration extra = slowness.ofAtLeast(1, System.nanoTime()).multipliedBy(EXTRA_FACTOR);
+    return usual.plus(extra.compareTo(MOST_EXTRA) < 0 ? extra : MOST_EXTRA);
   }
 
   /**
-   * Sends a request and waits for its answer. If the connection fails, those that are kept are
-   * closed as well, because they have probably failed, too.
+   * Sends a request and waits for its answer. If the connection breaks, those that are kept are
+   * closed as well, because they have probably broken, too.
    *
-   * @param limit the time for the answer, once there is a connection
+   * @param limit the usual time for the answer, once there is a connection
    */
   public Frame call(Frame request, Duration limit) throws IOException {
-    PeerConnection kept = idle.pollFirst();
-    PeerConnection connection = kept == null ? connect() : kept;
+    PeerConnection connection = take();
+    long begunNanos = System.nanoTime();
     try {
-      return connection.call(request, limit);
+      Frame answer = connection.call(request, limit(limit));
+      slowness.answered(begunNanos, System.nanoTime());
+      return answer;
+    } catch (RefusedException | SocketTimeoutException e) {
+      throw e;
+    } catch (IOException e) {
+      closeIdle();
+      throw e;
     } finally {
-      if (connection.isOpen()) {
-        idle.addFirst(connection);
-      } else {
-        closeIdle();
-      }
-      if (closed) {
-        closeIdle();
-      }
+      keep(connection);
     }
   }
 
-  private void closeIdle() {
-    for (PeerConnection each = idle.pollFirst(); each != null; each = idle.pollFirst()) {
-      each.close();
+  /** Waits for a connection that another call gives back, or for a new one. */
+  private synchronized PeerConnection take() throws IOException {
+    long begunNanos = System.nanoTime();
+    while (idle.isEmpty()) {
+      Duration limit = limit(CONNECT_LIMIT);
+      long leftNanos = limit.toNanos() - (System.nanoTime() - begunNanos);
+      if (closed) {
+        throw new IOException("the client of " + service + " is closed");
+      }
+      if (leftNanos <= 0) {
+        throw new SocketTimeoutException(
+            "no connection to " + service + " within " + limit.toMillis() + " ms");
+      }
+      Opening awaited = opening == null ? beginOpening() : opening;
+      try {
+        TimeUnit.NANOSECONDS.timedWait(this, leftNanos);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new InterruptedIOException("interrupted before a connection to " + service);
+      }
+      if (idle.isEmpty() && awaited.failure != null) {
+        throw awaited.failure;
+      }
     }
+    return idle.removeFirst();
+  }
+
+  private synchronized Opening beginOpening() {
+    Opening begun = new Opening();
+    Thread.ofVirtual().name("peer-connect").start(() -> open(begun));
+    opening = begun;
+    return begun;
+  }
+
+  private void open(Opening own) {
+    LockSupport.parkNanos(restsUntilNanos - System.nanoTime());
+    long begunNanos = System.nanoTime();
+    IOException failure = null;
+    try {
+      keep(connect(() -> !closed));
+    } catch (RefusedException e) {
+      // A node that is starting must not spend all its time on handshakes that it refuses.
+      restsUntilNanos = System.nanoTime() + (System.nanoTime() - begunNanos);
+      failure = e;
+    } catch (IOException e) {
+      failure = e;
+    } catch (RuntimeException | Error e) { // those who wait must learn of it
+      failure = new IOException("no connection to " + service, e);
+    }
+    synchronized (this) {
+      own.failure = failure;
+      opening = null;
+      notifyAll();
+    }
+  }
+
+  private void keep(PeerConnection connection) {
+    synchronized (this) {
+      if (!closed && connection.isOpen()) {
+        idle.addFirst(connection);
+        notifyAll();
+        return;
+      }
+    }
+    connection.close();
+  }
+
+  private void closeIdle() {
+    List<PeerConnection> kept;
+    synchronized (this) {
+      kept = List.copyOf(idle);
+      idle.clear();
+      notifyAll();
+    }
+    kept.forEach(PeerConnection::close);
   }
 
   @Override

@@ -9,6 +9,7 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /**
  * A connection to one service of another node, with one call at a time. One owner at a time; any
@@ -21,6 +22,9 @@ import java.util.Optional;
  * node may or may not have done what was asked.
  */
 public final class PeerConnection implements AutoCloseable {
+  /** The longest time for a handshake and a hello, at both ends. A busy machine needs seconds. */
+  static final Duration HELLO_LIMIT = Duration.ofSeconds(20);
+
   /** The longest answer of any service. */
   private static final int ANSWER_LIMIT_BYTES = 8 * 1024 * 1024;
 
@@ -47,9 +51,34 @@ public final class PeerConnection implements AutoCloseable {
   public static PeerConnection open(
       InetSocketAddress address, Optional<PeerTls> tls, String service, Duration limit)
       throws IOException {
+    return open(address, tls, service, limit, () -> false);
+  }
+
+  /**
+   * Connects to a service of a node that may be slow. Its machine must accept the connection within
+   * the limit. The handshake may then take up to {@link #HELLO_LIMIT}, as a new one would not be
+   * quicker.
+   *
+   * @param isWanted says, once the limit is over, whether to go on waiting; must not block
+   */
+  public static PeerConnection open(
+      InetSocketAddress address,
+      Optional<PeerTls> tls,
+      String service,
+      Duration limit,
+      BooleanSupplier isWanted)
+      throws IOException {
     Socket plain = new Socket();
     String name = service + " at " + address;
-    Deadline deadline = Deadline.start(plain, limit);
+    long begunNanos = System.nanoTime();
+    Deadline deadline =
+        Deadline.start(
+            plain,
+            limit,
+            () ->
+                plain.isConnected()
+                    && System.nanoTime() - begunNanos < HELLO_LIMIT.toNanos()
+                    && isWanted.getAsBoolean());
     try (deadline) {
       // An address is looked up at each connection, because it may have changed.
       plain.connect(new InetSocketAddress(address.getHostString(), address.getPort()));
@@ -60,7 +89,8 @@ public final class PeerConnection implements AutoCloseable {
       return connection;
     } catch (IOException e) {
       Sockets.close(plain);
-      throw deadline.isOver() ? late("no connection to " + name, limit, e) : e;
+      Duration waited = Duration.ofNanos(System.nanoTime() - begunNanos);
+      throw deadline.isOver() ? late("no connection to " + name, waited, e) : e;
     }
   }
 

@@ -9,7 +9,6 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -29,13 +28,10 @@ import org.slf4j.LoggerFactory;
  * thread, which is a virtual one unless its service {@link PeerService#isBusy}.
  *
  * <p>Always true: nobody reaches a service without the handshake and a right hello, for which there
- * are {@link #HELLO_LIMIT} and {@link Hello#LIMIT_BYTES}.
+ * are {@link PeerConnection#HELLO_LIMIT} and {@link Hello#LIMIT_BYTES}.
  */
 public final class PeerServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerServer.class);
-
-  /** The time that a caller has for its handshake and its hello. */
-  private static final Duration HELLO_LIMIT = Duration.ofSeconds(5);
 
   /**
    * The most connections at once. Nodes need a few for each broker and group, and one for each
@@ -47,6 +43,7 @@ public final class PeerServer implements AutoCloseable {
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final ServerSocket listening;
+  private final Thread listener = Thread.ofVirtual().name("peer-listener").unstarted(this::accept);
   private final Optional<PeerTls> tls;
   private final Map<String, PeerService> services = new ConcurrentHashMap<>();
   private final Map<String, SocketService> socketServices = new ConcurrentHashMap<>();
@@ -81,7 +78,7 @@ public final class PeerServer implements AutoCloseable {
       throw new IOException("cannot listen for peers on " + address + ": " + e.getMessage(), e);
     }
     PeerServer server = new PeerServer(listening, tls);
-    Thread.ofVirtual().name("peer-listener").start(server::accept);
+    server.listener.start();
     return server;
   }
 
@@ -180,7 +177,7 @@ public final class PeerServer implements AutoCloseable {
     Socket socket;
     @Nullable SocketService ofSockets;
     @Nullable PeerService service = null;
-    try (Deadline _ = Deadline.start(plain, HELLO_LIMIT)) {
+    try (Deadline _ = Deadline.start(plain, PeerConnection.HELLO_LIMIT)) {
       socket = tls.isEmpty() ? plain : tls.get().accepted(plain);
       in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
       out = socket.getOutputStream();
@@ -260,12 +257,17 @@ public final class PeerServer implements AutoCloseable {
   }
 
   /**
-   * Ends all connections. Does not wait for calls that are being answered. A request that arrives
-   * at this moment may still be handled, but nobody gets its answer.
+   * Ends all connections, and frees the port. Does not wait for calls that are being answered. A
+   * request that arrives at this moment may still be handled, but nobody gets its answer.
    */
   @Override
   public void close() throws IOException {
     listening.close();
     open.forEach(Sockets::close);
+    try {
+      listener.join(); // the port is taken for as long as a thread is accepting on it
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 }

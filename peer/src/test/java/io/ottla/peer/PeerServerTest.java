@@ -163,6 +163,18 @@ class PeerServerTest {
   }
 
   @Test
+  void thePortIsFreeOnceTheServerIsClosed() throws Exception {
+    InetSocketAddress address = server.address();
+    for (int i = 0; i < 200; i++) {
+      connect("echo").close();
+      server.close();
+
+      server = PeerServer.start(address, Optional.empty());
+      server.serve("echo", new Echo());
+    }
+  }
+
+  @Test
   void aServiceThatIsNotHereIsNamed() {
     assertThatThrownBy(() -> connect("other")).hasMessage("there is no other here");
   }

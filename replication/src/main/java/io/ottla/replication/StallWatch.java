@@ -3,6 +3,7 @@ package io.ottla.replication;
 import io.ottla.replication.Watchdog.Work;
 import io.ottla.replication.group.LostElectionException;
 import io.ottla.replication.network.ClusterNetwork;
+import io.ottla.replication.network.ElectionTimes;
 import io.ottla.replication.network.LeadershipTransfer;
 import io.ottla.replication.network.RaftBrokerConfig;
 import io.ottla.replication.rebuild.Chores;
@@ -51,6 +52,7 @@ public final class StallWatch implements AutoCloseable {
   private final ReplicaRebuilds rebuilds;
   private final LeadershipTransfer transfer;
   private final BiConsumer<String, @Nullable Throwable> fail;
+  private final ElectionTimes times;
   private final Watchdog watchdog;
   private final Set<Integer> handingOver = ConcurrentHashMap.newKeySet();
 
@@ -77,12 +79,18 @@ public final class StallWatch implements AutoCloseable {
     this.rebuilds = rebuilds;
     this.transfer = transfer;
     this.fail = fail;
+    this.times = new ElectionTimes(config);
     this.watchdog =
         new Watchdog(
             config.brokerId(),
             config.settings().stalledAfter().toNanos(),
             this::works,
-            () -> hosted.forEach(each -> each.replica().pulse().probeJournal()));
+            this::probe);
+  }
+
+  private void probe() {
+    times.adjust(hosted.stream().map(each -> each.replica().division()).toList());
+    hosted.forEach(each -> each.replica().pulse().probeJournal());
   }
 
   void start() {
@@ -132,7 +140,7 @@ public final class StallWatch implements AutoCloseable {
         new Key(replica, "election"),
         "election of group " + group,
         replica.pulse()::electionStep,
-        ELECTION_LOOKS,
+        ELECTION_LOOKS * times.mostStretch(),
         bounds -> {
           if (bounds > 0) {
             failed("election of group " + group + " is lost", new LostElectionException(group));

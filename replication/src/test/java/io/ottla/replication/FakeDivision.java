@@ -4,8 +4,10 @@ import io.ottla.disk.SystemDisk;
 import io.ottla.replication.group.FailureListener;
 import io.ottla.replication.group.GroupSpec;
 import io.ottla.replication.group.ReplicatedState;
+import io.ottla.replication.group.ReplicationSettings;
 import io.ottla.replication.journal.Envelope;
 import io.ottla.replication.network.ClusterNetwork;
+import io.ottla.replication.network.RaftSettings;
 import io.ottla.replication.replica.GroupReplica;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
@@ -40,7 +42,6 @@ import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.server.DivisionInfo;
-import org.apache.ratis.server.DivisionProperties;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.RaftServerAsynchronousProtocol;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -200,6 +201,7 @@ public final class FakeDivision {
     return switch (name) {
       case "getId" -> network.peerId(brokerId);
       case "getDivision" -> division;
+      case "getProperties" -> RaftSettings.properties(ReplicationSettings.forTests(), Path.of(""));
       case "requestVote" -> onVote.apply((RequestVoteRequestProto) arguments[0]);
       case "startLeaderElection" -> onStand.apply((StartLeaderElectionRequestProto) arguments[0]);
       case "transferLeadershipAsync" -> onTransfer.apply((TransferLeadershipRequest) arguments[0]);
@@ -214,7 +216,7 @@ public final class FakeDivision {
       case "getInfo" -> info;
       case "getRaftLog" -> log;
       case "getStateMachine" -> replica;
-      case "properties" -> proxy((_, _) -> 300, DivisionProperties.class);
+      case "getRaftServer" -> server;
       case "getCommitInfos" -> commits();
       case "appendEntriesAsync" -> onAppend.apply((AppendEntriesRequestProto) arguments[0]);
       case "submitClientRequestAsync" -> onSubmit.apply((RaftClientRequest) arguments[0]);

@@ -24,6 +24,8 @@ final class Admission {
   private static final Logger LOG = LoggerFactory.getLogger(Admission.class);
   private static final Duration CONNECT_LIMIT = Duration.ofSeconds(2);
   private static final long PAUSE_MILLIS = 50;
+  private static final long FIRST_COMPLAINT_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long COMPLAIN_EVERY_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final long COPY_PAUSE_MILLIS = 1000;
 
   private final NodeConfig config;
@@ -52,14 +54,20 @@ final class Admission {
     growth.offer().ifPresent(offer -> server.serve(offering, new OfferService(offer)));
     Founding founding = new Founding(config, files, growth);
     NodeFile file = own;
+    long complaintNanos = System.nanoTime() + FIRST_COMPLAINT_NANOS;
     while (!file.hasDeployment()) {
       if (stopping.getAsBoolean()) {
         throw new IOException("stopped before the node belonged to a deployment");
       }
       Founding.Step step = founding.step(file, watch.words());
       file = step.file();
-      waitsFor.accept(step.waitsFor());
+      String what = file.hasDeployment() ? step.waitsFor() : step.waitsFor() + watch.whySilent();
+      waitsFor.accept(what);
       if (!file.hasDeployment()) {
+        if (System.nanoTime() - complaintNanos >= 0) {
+          LOG.warn("this node belongs to no deployment yet: {}", what);
+          complaintNanos = System.nanoTime() + COMPLAIN_EVERY_NANOS;
+        }
         copy(stopping, waitsFor);
         TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
       }
@@ -86,6 +94,7 @@ final class Admission {
             NodeConfig.address(address),
             config.tls(),
             OfferService.name(deployment),
-            CONNECT_LIMIT));
+            CONNECT_LIMIT,
+            () -> true));
   }
 }

@@ -23,7 +23,6 @@ final class NodeCalls implements PeerService {
   /** What the leading node is asked to submit may fill an entry. */
   private static final int LONGEST_BYTES = ReplicationGroup.MAX_PAYLOAD_BYTES;
 
-  private static final Duration CONNECT_LIMIT = Duration.ofSeconds(2);
   private static final Duration CALL_LIMIT = Duration.ofSeconds(15);
 
   private final NodeWatch watch;
@@ -84,8 +83,7 @@ final class NodeCalls implements PeerService {
    */
   <T extends Record> T ask(int node, Call call, Record request, Class<T> type) throws IOException {
     requireHeard(node);
-    try (PeerConnection connection =
-        PeerConnection.open(watch.addressOf(node), tls, NAME, CONNECT_LIMIT)) {
+    try (PeerConnection connection = watch.open(node, NAME)) {
       Frame answer = connection.call(call.frame(NodeJson.write(request)), CALL_LIMIT);
       return NodeJson.read(answer.body(), type);
     }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.ottla.broker.identity.NodeFile;
 import io.ottla.broker.identity.NodeStarts;
 import io.ottla.peer.PeerClient;
+import io.ottla.peer.PeerConnection;
 import io.ottla.peer.PeerTls;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -19,10 +20,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,12 +36,18 @@ import org.slf4j.LoggerFactory;
  * <p>Each question names the address of the node that asks, and each answer those of all nodes that
  * are there. They are then asked as well. So a node that has moved to another machine is found
  * there, if it knows one of the others.
+ *
+ * <p>An answer counts for two seconds, and for longer if it was slow.
  */
 final class NodeWatch implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeWatch.class);
   private static final Duration CALL_LIMIT = Duration.ofSeconds(1);
+  private static final Duration CONNECT_LIMIT = Duration.ofSeconds(2);
   private static final long ASK_EVERY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
   private static final long WORD_HOLDS_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  /** The log names a given address at which nobody has answered for so long. */
+  private static final long COMPLAIN_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** The most addresses that are asked at once. */
   private static final int MOST_ADDRESSES = 32;
@@ -51,20 +60,24 @@ final class NodeWatch implements AutoCloseable {
   private final Optional<PeerTls> tls;
   private final Set<String> asked = ConcurrentHashMap.newKeySet();
   private final Map<String, Heard> heard = new ConcurrentHashMap<>();
+
+  /** Why the last question failed, by given address. */
+  private final Map<String, String> failures = new ConcurrentSkipListMap<>();
+
   private final Semaphore news = new Semaphore(0);
   private volatile List<UUID> members = List.of();
   private volatile Predicate<NodeStarts> isTrusted = _ -> true;
   private volatile boolean closed;
 
   /** A node's last answer. */
-  private record Heard(String address, NodeWord word, long atNanos) {
+  private record Heard(String address, NodeWord word, long atNanos, long tookNanos) {
     /** The time of the node's clock now, in milliseconds since 1970. */
     long clockMs(long nowNanos) {
       return word.nowMs() + TimeUnit.NANOSECONDS.toMillis(nowNanos - atNanos);
     }
 
     boolean isRecent() {
-      return System.nanoTime() - atNanos < WORD_HOLDS_NANOS;
+      return System.nanoTime() - atNanos < WORD_HOLDS_NANOS + 2 * tookNanos;
     }
   }
 
@@ -121,14 +134,18 @@ final class NodeWatch implements AutoCloseable {
   private void ask(String address) {
     InetSocketAddress target = NodeConfig.address(address);
     boolean isGiven = given.contains(address);
+    boolean hasComplained = false;
     long answeredNanos = System.nanoTime();
     try (PeerClient client = new PeerClient(() -> target, tls, NodeCalls.NAME)) {
       while (!closed && (isGiven || System.nanoTime() - answeredNanos < FORGET_NANOS)) {
         try {
+          long askedNanos = System.nanoTime();
           var answer = client.call(NodeCalls.Call.WHO.frame(own), CALL_LIMIT);
           NodeWord word = NodeJson.readWord(answer.body());
           answeredNanos = System.nanoTime();
-          heard.put(address, new Heard(address, word, answeredNanos));
+          heard.put(address, new Heard(address, word, answeredNanos, answeredNanos - askedNanos));
+          failures.remove(address);
+          hasComplained = false;
           if (news.availablePermits() == 0) {
             news.release();
           }
@@ -137,6 +154,13 @@ final class NodeWatch implements AutoCloseable {
           }
         } catch (IOException | RuntimeException e) {
           LOG.debug("node does not say who it is: address={}", address, e);
+          if (isGiven) {
+            failures.put(address, e.toString());
+            if (!hasComplained && !closed && System.nanoTime() - answeredNanos > COMPLAIN_NANOS) {
+              LOG.warn("node does not answer: address={} reason={}", address, e.toString());
+              hasComplained = true;
+            }
+          }
         }
         LockSupport.parkNanos(ASK_EVERY_NANOS);
       }
@@ -166,6 +190,15 @@ final class NodeWatch implements AutoCloseable {
         .filter(each -> deployments.contains(each.word().deploymentId()))
         .forEach(each -> words.put(each.address(), each.word()));
     return words;
+  }
+
+  /** Returns why given addresses do not answer, in brackets; empty if all of them do. */
+  String whySilent() {
+    String all =
+        failures.entrySet().stream()
+            .map(each -> each.getKey() + ": " + each.getValue())
+            .collect(Collectors.joining("; "));
+    return all.isEmpty() ? "" : " (" + all + ")";
   }
 
   /** Returns the addresses at which somebody has answered within the last two seconds. */
@@ -239,6 +272,12 @@ final class NodeWatch implements AutoCloseable {
           .ifPresent(last -> clocksMs.put(node, last.clockMs(nowNanos)));
     }
     return clocksMs;
+  }
+
+  /** Opens a connection to a node. A slow handshake goes on for as long as the node answers. */
+  PeerConnection open(int id, String service) throws IOException {
+    return PeerConnection.open(
+        addressOf(id), tls, service, CONNECT_LIMIT, () -> member(id).isPresent());
   }
 
   /**

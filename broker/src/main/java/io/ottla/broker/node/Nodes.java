@@ -42,7 +42,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class Nodes implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Nodes.class);
-  private static final Duration CONNECT_LIMIT = Duration.ofSeconds(2);
   private static final Duration SUBMIT_LIMIT = Duration.ofSeconds(10);
 
   /** The longest wait for the other nodes' clocks at the start. */
@@ -434,8 +433,7 @@ public final class Nodes implements AutoCloseable {
 
   /** Opens a connection to a service of another node. */
   public PeerConnection open(int node, String name) throws IOException {
-    return PeerConnection.open(
-        watch.addressOf(node), config.tls(), name + "/" + deploymentId(), CONNECT_LIMIT);
+    return watch.open(node, name + "/" + deploymentId());
   }
 
   /**

@@ -39,7 +39,9 @@ enum Call {
    */
   READ(8),
   /** Gives a source back: i64, the lease. */
-  RELEASE(9);
+  RELEASE(9),
+  /** A leader sends an empty request beside its entries, in the form of {@link #APPEND}. */
+  NOTICE(10);
 
   private final int kind;
 

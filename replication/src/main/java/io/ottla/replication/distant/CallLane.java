@@ -12,8 +12,8 @@ import java.util.concurrent.ThreadFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection to one service, and the thread that makes its calls, one after the other.
- * Thread-safe; callers never wait.
+ * A thread that makes calls to one service, one after the other. It has a connection of its own, or
+ * uses those that its client keeps. Thread-safe; callers never wait.
  *
  * <p>The thread is one of the operating system. A virtual thread for each call needs three more
  * thread switches until its caller has the answer, and they cost more than the call itself.
@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class CallLane implements AutoCloseable {
   private final PeerClient client;
   private final ThreadFactory threads;
+  private final boolean hasOwnConnection;
   private final BlockingQueue<Waiting> waiting = new LinkedBlockingQueue<>();
   private volatile @Nullable PeerConnection connection;
   private volatile boolean closed;
@@ -51,7 +52,8 @@ final class CallLane implements AutoCloseable {
    *
    * @param threads makes the lane's thread at the first call
    */
-  CallLane(PeerClient client, ThreadFactory threads) {
+  CallLane(PeerClient client, ThreadFactory threads, boolean hasOwnConnection) {
+    this.hasOwnConnection = hasOwnConnection;
     this.client = client;
     this.threads = threads;
   }
@@ -59,7 +61,7 @@ final class CallLane implements AutoCloseable {
   /**
    * Sends a request after those before it.
    *
-   * @param limit the time for the answer, once the request's turn has come
+   * @param limit the usual time for the answer, once the request's turn has come
    */
   CompletableFuture<Frame> call(Request request, Duration limit) {
     CompletableFuture<Frame> answer = new CompletableFuture<>();
@@ -97,7 +99,11 @@ final class CallLane implements AutoCloseable {
 
   private void exchange(Waiting call) {
     try {
-      call.answer().complete(connected().call(call.request().frame(), call.limit()));
+      Frame answer =
+          hasOwnConnection
+              ? connected().call(call.request().frame(), client.limit(call.limit()))
+              : client.call(call.request().frame(), call.limit());
+      call.answer().complete(answer);
     } catch (Throwable e) { // whatever it is, the caller must learn that there is no answer
       call.answer().completeExceptionally(e);
     }
@@ -106,7 +112,7 @@ final class CallLane implements AutoCloseable {
   private PeerConnection connected() throws IOException {
     PeerConnection found = connection;
     if (found == null) {
-      found = client.connect();
+      found = client.connect(() -> !closed);
       connection = found;
     }
     if (closed) {
@@ -122,7 +128,7 @@ final class CallLane implements AutoCloseable {
     }
   }
 
-  /** Ends the call that is under way, and all others. */
+  /** Ends all calls. One that is under way on a kept connection may still be answered. */
   @Override
   public void close() {
     closed = true;

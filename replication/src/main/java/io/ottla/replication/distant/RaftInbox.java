@@ -89,7 +89,7 @@ public final class RaftInbox implements PeerService {
             call.frame(here.voteForDistant(RequestVoteRequestProto.parseFrom(request.body())));
         case STAND ->
             call.frame(here.stand(StartLeaderElectionRequestProto.parseFrom(request.body())));
-        case APPEND -> call.frame(append(here, Call.body(request, Long.BYTES)));
+        case APPEND, NOTICE -> call.frame(append(here, call, Call.body(request, Long.BYTES)));
         case REPORT -> call.frame(report().toBytes());
         case REBUILD -> {
           rebuild(Call.body(request, Integer.BYTES + 2 * Long.BYTES));
@@ -105,7 +105,8 @@ public final class RaftInbox implements PeerService {
       };
     }
 
-    private AppendEntriesReplyProto append(LinkRpc here, ByteBuffer body) throws IOException {
+    private AppendEntriesReplyProto append(LinkRpc here, Call call, ByteBuffer body)
+        throws IOException {
       long leaderEnd = body.getLong();
       // The entries stay views on the frame, which nobody changes.
       CodedInputStream bytes = UnsafeByteOperations.unsafeWrap(body).newCodedInput();
@@ -113,10 +114,10 @@ public final class RaftInbox implements PeerService {
       AppendEntriesRequestProto request = AppendEntriesRequestProto.parseFrom(bytes);
       LocalReplica replica =
           here.link(ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId()));
-      if (taking == null) {
+      if (call == Call.APPEND && taking == null) {
         taking = replica;
       }
-      if (taking != replica) {
+      if (call == Call.APPEND && taking != replica) {
         throw new IOException("another replica has taken the place of the one that was called");
       }
       AppendEntriesReplyProto reply = replica.appendInTurn(request, leaderEnd);

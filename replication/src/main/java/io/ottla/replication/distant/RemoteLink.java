@@ -2,6 +2,7 @@ package io.ottla.replication.distant;
 
 import io.ottla.peer.Frame;
 import io.ottla.peer.PeerClient;
+import io.ottla.peer.Slowness;
 import io.ottla.replication.group.GroupSpec;
 import io.ottla.replication.group.ReplicaStatus;
 import io.ottla.replication.network.BrokerLink;
@@ -33,7 +34,8 @@ import org.slf4j.LoggerFactory;
  * The link to a broker on another machine. Thread-safe.
  *
  * <p>A virtual thread asks the broker five times a second for its state, so {@link #status} never
- * waits for the network. A broker that has not answered for a second counts as absent.
+ * waits for the network. A broker that has not answered for a second counts as absent, or for
+ * longer if its last answer was slow.
  */
 public final class RemoteLink implements BrokerLink, TransportEnd, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RemoteLink.class);
@@ -47,6 +49,9 @@ public final class RemoteLink implements BrokerLink, TransportEnd, AutoCloseable
   /** A leader sends heartbeats more often than that, so what is idle for longer has no leader. */
   private static final long ABANDONED_NANOS = TimeUnit.SECONDS.toNanos(30);
 
+  /** So many answers must be slow. A process that stood still once gives one such answer. */
+  private static final int SLOW_ANSWERS = 3;
+
   private final ClusterNetwork network;
   private final int ownBrokerId;
   private final int brokerId;
@@ -54,11 +59,12 @@ public final class RemoteLink implements BrokerLink, TransportEnd, AutoCloseable
   private final Duration replyLimit;
   private final LeaderLoss loss;
   private final Set<RemoteReplica> replicas = ConcurrentHashMap.newKeySet();
+  private final Slowness slowness = new Slowness();
   private volatile Heard heard = new Heard(BrokerReport.NONE, System.nanoTime());
   private volatile long failedNanos = System.nanoTime() - PAUSE_NANOS;
   private volatile boolean closed;
 
-  private record Heard(BrokerReport report, long atNanos) {}
+  private record Heard(BrokerReport report, long holdsUntilNanos) {}
 
   private RemoteLink(
       ClusterNetwork network,
@@ -107,8 +113,11 @@ public final class RemoteLink implements BrokerLink, TransportEnd, AutoCloseable
 
   private boolean hasReported() {
     try {
-      Frame answer = client.call(Call.REPORT.frame(new byte[0]), CALL_LIMIT);
-      heard = new Heard(BrokerReport.parse(bytes(answer)), System.nanoTime());
+      long begunNanos = System.nanoTime();
+      Frame answer = timed(Call.REPORT.frame(new byte[0]));
+      long now = System.nanoTime();
+      long untilNanos = now + REPORT_HOLDS_NANOS + 2 * (now - begunNanos);
+      heard = new Heard(BrokerReport.parse(bytes(answer)), untilNanos);
       loss.answered();
       return true;
     } catch (ConnectException e) {
@@ -117,6 +126,14 @@ public final class RemoteLink implements BrokerLink, TransportEnd, AutoCloseable
       LOG.debug("no report: broker={}", brokerId, e);
     }
     return false;
+  }
+
+  /** Makes a call whose time tells how long an election has to wait for this broker. */
+  private Frame timed(Frame request) throws IOException {
+    long begunNanos = System.nanoTime();
+    Frame answer = client.call(request, CALL_LIMIT);
+    slowness.answered(begunNanos, System.nanoTime());
+    return answer;
   }
 
   private static byte[] bytes(Frame answer) {
@@ -133,7 +150,7 @@ public final class RemoteLink implements BrokerLink, TransportEnd, AutoCloseable
 
   private BrokerReport report() {
     Heard last = heard;
-    boolean holds = System.nanoTime() - last.atNanos() < REPORT_HOLDS_NANOS;
+    boolean holds = System.nanoTime() - last.holdsUntilNanos() < 0;
     return holds ? last.report() : BrokerReport.NONE;
   }
 
@@ -145,6 +162,11 @@ public final class RemoteLink implements BrokerLink, TransportEnd, AutoCloseable
   @Override
   public boolean isDistant() {
     return true;
+  }
+
+  @Override
+  public Duration answerTime() {
+    return slowness.ofAtLeast(SLOW_ANSWERS, System.nanoTime());
   }
 
   @Override
@@ -175,8 +197,7 @@ public final class RemoteLink implements BrokerLink, TransportEnd, AutoCloseable
 
   @Override
   public RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException {
-    return RequestVoteReplyProto.parseFrom(
-        client.call(Call.VOTE.frame(request), CALL_LIMIT).body());
+    return RequestVoteReplyProto.parseFrom(timed(Call.VOTE.frame(request)).body());
   }
 
   @Override

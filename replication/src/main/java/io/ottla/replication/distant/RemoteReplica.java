@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Once anything fails, the link is closed, and its leader takes another one. So a request that
  * got no reply in time is never followed by another one on the same connection. Connections that
  * hang in a cut network are not used again when the network is back.
+ *
+ * <p>What goes beside the entries uses the connections that the client keeps. So a new leader is
+ * heard at once, however long the handshake for its entries takes.
  */
 final class RemoteReplica implements ReplicaLink {
   /** The time for the reply to an empty request, which waits for no disk. */
@@ -40,12 +43,13 @@ final class RemoteReplica implements ReplicaLink {
     this.group = group;
     this.replyLimit = replyLimit;
     this.onFailed = onFailed;
-    this.entries = lane(client, "raft-entries");
-    this.beside = lane(client, "raft-notices");
+    this.entries = lane(client, "raft-entries", true);
+    this.beside = lane(client, "raft-notices", false);
   }
 
-  private static CallLane lane(PeerClient client, String name) {
-    return new CallLane(client, Thread.ofPlatform().daemon().name(name).factory());
+  private static CallLane lane(PeerClient client, String name, boolean hasOwnConnection) {
+    return new CallLane(
+        client, Thread.ofPlatform().daemon().name(name).factory(), hasOwnConnection);
   }
 
   RaftGroupId group() {
@@ -62,8 +66,9 @@ final class RemoteReplica implements ReplicaLink {
       AppendEntriesRequestProto request, long leaderEnd, Lane lane) {
     usedNanos = System.nanoTime();
     Duration limit = request.getEntriesCount() == 0 ? EMPTY_LIMIT : replyLimit;
+    Call call = lane == Lane.ENTRIES ? Call.APPEND : Call.NOTICE;
     return (lane == Lane.ENTRIES ? entries : beside)
-        .call(() -> Call.APPEND.frame(leaderEnd, request), limit)
+        .call(() -> call.frame(leaderEnd, request), limit)
         .thenApply(RemoteReplica::reply)
         .whenComplete((_, failure) -> closeIfFailed(failure));
   }

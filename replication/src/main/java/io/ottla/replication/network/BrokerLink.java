@@ -4,6 +4,7 @@ import io.ottla.replication.group.GroupSpec;
 import io.ottla.replication.group.ReplicaStatus;
 import io.ottla.replication.network.ReplicaSource.Needed;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Optional;
 import org.apache.ratis.server.protocol.TermIndex;
 
@@ -19,6 +20,11 @@ public interface BrokerLink {
   /** Returns whether the broker is on another machine. */
   default boolean isDistant() {
     return false;
+  }
+
+  /** The time that the broker's slow answers have taken lately; zero while it answers quickly. */
+  default Duration answerTime() {
+    return Duration.ZERO;
   }
 
   /**

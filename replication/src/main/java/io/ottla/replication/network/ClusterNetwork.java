@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -227,6 +228,14 @@ public final class ClusterNetwork {
 
   public Optional<BrokerLink> broker(int brokerId) {
     return Optional.ofNullable(brokers.get(brokerId));
+  }
+
+  /** Returns the {@link BrokerLink#answerTime} of the slowest broker. Never blocks. */
+  Duration answerTime() {
+    return brokers.values().stream()
+        .map(BrokerLink::answerTime)
+        .max(Comparator.naturalOrder())
+        .orElse(Duration.ZERO);
   }
 
   private Optional<GroupSpec> spec(RaftGroupId group) {

@@ -1,9 +1,11 @@
 package io.ottla.replication.network;
 
 import java.util.Comparator;
+import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.rpc.CallId;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
@@ -19,11 +21,28 @@ abstract class EntryAppender implements LogAppender {
   final FollowerInfo follower;
   final AwaitForSignal signal;
 
+  /** The shortest election time-out as it is configured. A follower may have no longer one. */
+  private final long usualTimeoutMs;
+
   EntryAppender(RaftServer.Division division, LeaderState leaderState, FollowerInfo follower) {
     this.division = division;
     this.leaderState = leaderState;
     this.follower = follower;
     this.signal = new AwaitForSignal(follower.getName() + "-appender");
+    this.usualTimeoutMs =
+        RaftServerConfigKeys.Rpc.timeoutMin(division.getRaftServer().getProperties())
+            .toLong(TimeUnit.MILLISECONDS);
+  }
+
+  /**
+   * Returns the time until a heartbeat is due: after half a time-out without a reply, and at most
+   * four times in a time-out. Heartbeats keep their pace while {@link ElectionTimes} grow.
+   */
+  @Override
+  public long getHeartbeatWaitTimeMs() {
+    return Math.max(
+        usualTimeoutMs / 2 - follower.getLastRpcResponseTime().elapsedTimeMs(),
+        usualTimeoutMs / 4 - follower.getLastHeartbeatSendTime().elapsedTimeMs());
   }
 
   @Override

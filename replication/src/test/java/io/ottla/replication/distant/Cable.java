@@ -7,17 +7,19 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
 /**
  * What lies between one machine that calls and one that answers. Each direction can be made to hang
  * without a word, as when packets are dropped; what was sent arrives when it goes on. Connections
- * can be cut. Thread-safe; two virtual threads per connection.
+ * can be cut, and answers can be slow. Thread-safe; two virtual threads per connection.
  */
-final class Cable implements AutoCloseable {
+public final class Cable implements AutoCloseable {
   private final ServerSocket listening;
   private final Supplier<InetSocketAddress> target;
   private final Set<Socket> open = ConcurrentHashMap.newKeySet();
@@ -26,16 +28,27 @@ final class Cable implements AutoCloseable {
   final Direction requests = new Direction();
   final Direction answers = new Direction();
 
-  /** One direction of all connections. The monitor guards its field. */
+  /** One direction of all connections. The monitor guards its fields. */
   static final class Direction {
     private boolean hangs;
+    private Duration firstTakes = Duration.ZERO;
+    private Duration laterTake = Duration.ZERO;
+
+    private synchronized void slow(Duration first, Duration later) {
+      firstTakes = first;
+      laterTake = later;
+    }
 
     synchronized void hang(boolean now) {
       hangs = now;
       notifyAll();
     }
 
-    private synchronized void await() throws InterruptedException {
+    private synchronized void await(boolean isFirst) throws InterruptedException {
+      long dueNanos = System.nanoTime() + (isFirst ? firstTakes : laterTake).toNanos();
+      while (dueNanos - System.nanoTime() > 0) {
+        TimeUnit.NANOSECONDS.timedWait(this, dueNanos - System.nanoTime());
+      }
       while (hangs) {
         wait();
       }
@@ -45,13 +58,13 @@ final class Cable implements AutoCloseable {
   /**
    * @param target where the machine that answers listens now
    */
-  Cable(Supplier<InetSocketAddress> target) throws IOException {
+  public Cable(Supplier<InetSocketAddress> target) throws IOException {
     this.listening = new ServerSocket(0, 100, InetAddress.getLoopbackAddress());
     this.target = target;
     Thread.ofVirtual().name("cable").start(this::accept);
   }
 
-  InetSocketAddress address() {
+  public InetSocketAddress address() {
     return (InetSocketAddress) listening.getLocalSocketAddress();
   }
 
@@ -106,7 +119,7 @@ final class Cable implements AutoCloseable {
       byte[] buffer = new byte[16 * 1024];
       long passed = 0;
       for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
-        direction.await();
+        direction.await(passed == 0);
         passed += read;
         if (passed > lifeBytes) {
           worn.incrementAndGet();
@@ -119,6 +132,11 @@ final class Cable implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  /** Lets the first answer of each connection take so long, and each later one. */
+  public void slow(Duration first, Duration later) {
+    answers.slow(first, later);
   }
 
   void hang(boolean now) {

@@ -57,7 +57,7 @@ class CallLaneTest {
   @Test
   void callsAreAnsweredInTheirOrder() throws Exception {
     List<Integer> answered = new ArrayList<>();
-    try (CallLane lane = new CallLane(client, Thread::new)) {
+    try (CallLane lane = new CallLane(client, Thread::new, true)) {
       List<CompletableFuture<?>> calls = new ArrayList<>();
       for (int i = 0; i < 100; i++) {
         int number = i;
@@ -76,7 +76,7 @@ class CallLaneTest {
   void noCallIsForgottenWheneverTheLaneIsClosed() throws Exception {
     SplittableRandom random = new SplittableRandom(Long.getLong("ottla.seed", 1));
     for (int round = 0; round < 200; round++) {
-      CallLane lane = new CallLane(client, Thread::new);
+      CallLane lane = new CallLane(client, Thread::new, true);
       long pauseNanos = random.nextLong(300_000);
       Thread closing =
           Thread.ofPlatform()
@@ -104,7 +104,7 @@ class CallLaneTest {
   @Test
   void aCallFailsWithoutAThreadAndALaterOneFindsOne() throws Exception {
     AtomicBoolean isFull = new AtomicBoolean(true);
-    try (CallLane lane = new CallLane(client, task -> new LimitedThread(task, isFull))) {
+    try (CallLane lane = new CallLane(client, task -> new LimitedThread(task, isFull), true)) {
       CompletableFuture<Frame> first = lane.call(() -> numbered(1), LONG);
       assertThat(first).isCompletedExceptionally();
 

@@ -1,0 +1,121 @@
+package io.ottla.broker.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.access.certificate.CertificateAuthority;
+import io.ottla.disk.SystemDisk;
+import io.ottla.peer.PeerFiles;
+import io.ottla.peer.PeerTls;
+import io.ottla.replication.distant.Cable;
+import io.ottla.replication.group.ReplicationSettings;
+import io.ottla.testkit.FreePorts;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Three new nodes with TLS, each behind a cable. Their certificate names only the cables' host, so
+ * no call finds a way around them.
+ */
+@Timeout(value = 4, unit = TimeUnit.MINUTES)
+class SlowNodesTest {
+  private static final Duration PATIENCE = Duration.ofSeconds(90);
+
+  @TempDir private Path directory;
+
+  private final ExecutorService starts = Executors.newVirtualThreadPerTaskExecutor();
+  private final List<Cable> cables = new ArrayList<>();
+  private final List<Nodes> nodes = new CopyOnWriteArrayList<>();
+  private List<Integer> ports;
+  private PeerTls tls;
+  private volatile boolean stopping;
+  private volatile String waitsFor = "";
+
+  @BeforeEach
+  void layCables() throws IOException {
+    CertificateAuthority authority = CertificateAuthority.open(new SystemDisk(), directory);
+    authority.issue("node", List.of("127.0.0.1"));
+    tls =
+        PeerTls.open(
+            new PeerFiles(
+                directory.resolve("node.pem"),
+                directory.resolve("node-key.pem"),
+                authority.certificate()));
+    ports = FreePorts.find(3);
+    for (int port : ports) {
+      cables.add(new Cable(() -> new InetSocketAddress("localhost", port)));
+    }
+  }
+
+  private void start(int port) throws IOException {
+    NodeConfig config =
+        new NodeConfig(
+            "localhost:" + port,
+            cables.stream().map(cable -> "127.0.0.1:" + cable.address().getPort()).toList(),
+            Optional.of(tls),
+            "http://127.0.0.1:" + port,
+            List.of(Files.createDirectories(directory.resolve("node-" + port))),
+            () -> "",
+            new SystemDisk(),
+            InstantSource.system(),
+            ReplicationSettings.production());
+    var _ =
+        starts.submit(() -> nodes.add(Nodes.open(config, () -> stopping, what -> waitsFor = what)));
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    stopping = true;
+    starts.close();
+    for (Nodes node : nodes) {
+      node.close();
+    }
+    for (Cable cable : cables) {
+      cable.close();
+    }
+  }
+
+  @Test
+  void nodesFoundADeploymentAndAgreeThoughEachHandshakeTakesSixSeconds() throws Exception {
+    cables.forEach(cable -> cable.slow(Duration.ofSeconds(6), Duration.ZERO));
+    for (int port : ports) {
+      start(port);
+    }
+
+    Awaitility.await()
+        .atMost(PATIENCE)
+        .until(() -> nodes.size() == 3 && nodes.stream().allMatch(Nodes::isWhole));
+    Nodes follower = nodes.stream().filter(node -> !node.isLeading()).findAny().orElseThrow();
+    follower.shareTokens("", "by a follower");
+
+    assertThat(follower.view().tokens()).isEqualTo("by a follower");
+  }
+
+  @Test
+  void aNodeThatCannotFoundADeploymentSaysWhyAnotherIsNotHeard() throws Exception {
+    cables.get(1).close();
+
+    start(ports.getFirst());
+
+    Awaitility.await()
+        .atMost(Duration.ofSeconds(20))
+        .until(() -> waitsFor, text -> text.contains(ConnectException.class.getSimpleName()));
+  }
+}
