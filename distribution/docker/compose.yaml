@@ -43,6 +43,8 @@ services:
     volumes: ["data:/var/lib/ottla"]
     healthcheck:
       test: ["CMD", "curl", "-fsS", "--cacert", "/var/lib/ottla/certs/ca.pem", "https://localhost:8443/health/ready"]
+    # For the usual heap. With OTTLA_MEMORY: one and a half times the heap, and 512 MiB.
+    mem_limit: 1280m
     read_only: true
     tmpfs: ["/tmp:exec"]
     cap_drop: [ALL]

@@ -1,5 +1,6 @@
 package io.ottla.server;
 
+import com.sun.management.OperatingSystemMXBean;
 import io.ottla.access.token.Tokens;
 import io.ottla.broker.UseCases;
 import io.ottla.broker.host.BrokerSettings;
@@ -17,6 +18,7 @@ import io.ottla.log.batch.Compression;
 import io.ottla.server.config.Configuration;
 import io.ottla.server.config.Settings;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -31,6 +33,11 @@ import org.slf4j.LoggerFactory;
 /** All parts of a server, which are created and connected only here. One owner. */
 final class Wiring {
   private static final Logger LOG = LoggerFactory.getLogger(Wiring.class);
+
+  /**
+   * The memory that a server needs whatever its heap is; {@code docs/limits.md} has the figures.
+   */
+  private static final long BESIDE_HEAP_BYTES = 512L * 1024 * 1024;
 
   private final Deployment deployment;
   private final UseCases useCases;
@@ -64,6 +71,10 @@ final class Wiring {
     configuration.find(Settings.MEMORY).ifPresent(Wiring::checkHeap);
     MemoryBudget memory = MemoryBudget.ofThisProcess();
     LOG.info("memory: {}", memory);
+    if (ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system) {
+      memoryWarning(Runtime.getRuntime().maxMemory(), system.getTotalMemorySize())
+          .ifPresent(warning -> LOG.warn("{}", warning));
+    }
     int nodes = configuration.find(Settings.PEER).isPresent() ? Settings.MOST_NODES : 1;
     DescriptorShares shares =
         DescriptorShares.of(
@@ -123,6 +134,20 @@ final class Wiring {
           allowed);
     }
     return allowed;
+  }
+
+  /**
+   * Returns a warning if the machine or container has less than a full server needs. Outside of the
+   * heap are Java itself, and buffers of replicas, whose number grows with the heap.
+   */
+  static Optional<String> memoryWarning(long heapBytes, long machineBytes) {
+    long neededBytes = heapBytes + heapBytes / 2 + BESIDE_HEAP_BYTES;
+    return machineBytes >= neededBytes
+        ? Optional.empty()
+        : Optional.of(
+            ("the server may be killed for its memory under load; give it more, or a smaller heap:"
+                    + " availableBytes=%d neededBytes=%d heapBytes=%d")
+                .formatted(machineBytes, neededBytes, heapBytes));
   }
 
   /**
