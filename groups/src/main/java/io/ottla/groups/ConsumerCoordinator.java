@@ -91,6 +91,9 @@ public final class ConsumerCoordinator {
     }
     boolean isMatched = request.matches().pattern().equals(request.patternIn(draft.group()));
     if (!isMatched || (request.epoch() > 0 && !knowsPartitionsOf(request))) {
+      if (request.epoch() > 0) {
+        session(request.group(), request.memberId(), nowMs).touch(nowMs);
+      }
       return refused(ClassicRefusal.STATE_UNKNOWN);
     }
     Member member = member(draft, request, nowMs);

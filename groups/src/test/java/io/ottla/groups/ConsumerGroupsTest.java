@@ -224,4 +224,23 @@ class ConsumerGroupsTest {
     beat(1, Optional.of(""), Matches.NONE);
     assertThat(subscribed()).containsExactly("t");
   }
+
+  @Test
+  void aHeartbeatThatHasToBeRepeatedIsASignOfLife() {
+    ConsumerPlace first = joins("a", "t");
+    world.refuse();
+    world.nowMs += ConsumerCoordinator.SESSION_MS - 1_000;
+    var metadata = new ConsumerMetadata("a", "h", Optional.empty(), 600_000, false);
+    var request =
+        new ConsumerRequest(
+            ClassicWorld.GROUP, "a", first.epoch(), metadata, Optional.empty(), Optional.empty());
+    assertThat(world.now(world.coordinators.consumer().heartbeat(request, world, world.nowMs)))
+        .isEqualTo(ClassicReply.refused(ClassicRefusal.STATE_UNKNOWN));
+
+    world.nowMs += 2_000;
+    world.tick();
+    world.apply(world.pending());
+
+    assertThat(world.table.group(ClassicWorld.GROUP).orElseThrow().members()).containsKey("a");
+  }
 }

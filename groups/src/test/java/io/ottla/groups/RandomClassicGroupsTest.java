@@ -134,7 +134,19 @@ class RandomClassicGroupsTest {
       }
       ClassicRequest old = sent.get(random.nextInt(sent.size()));
       note("repeat " + old);
-      send(old);
+      send(old instanceof ClassicRequest.Join join ? withNewId(join) : old);
+    }
+
+    /** The server makes an id for each request to join, so no id is given twice. */
+    private ClassicRequest.Join withNewId(ClassicRequest.Join old) {
+      return new ClassicRequest.Join(
+          old.group(),
+          old.caller(),
+          world.newId("m"),
+          old.idFirst(),
+          old.client(),
+          old.protocolType(),
+          old.protocols());
     }
 
     Object send(ClassicRequest request) {

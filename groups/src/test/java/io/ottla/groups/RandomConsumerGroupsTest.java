@@ -121,6 +121,9 @@ class RandomConsumerGroupsTest {
     /** The assignment in the coordinator's last answer, even if this answer was lost. */
     private Set<TopicPartition> told = Set.of();
 
+    /** The coordinator that has given this answer. */
+    private int toldTerm;
+
     /** The partitions of which no coordinator can know that the member takes them. */
     private final Set<TopicPartition> hidden = new TreeSet<>();
 
@@ -243,10 +246,12 @@ class RandomConsumerGroupsTest {
      */
     private void noteWhatIsHidden(ClassicReply<ConsumerPlace> reply) {
       boolean looksFinished = owned.equals(told);
+      boolean isRepeated = sent.isEmpty() || toldTerm != run.world.term;
       if (reply instanceof ClassicReply.Ready<ConsumerPlace>(ConsumerPlace place)) {
         told = place.assigned().orElse(told);
+        toldTerm = run.world.term;
       }
-      if (sent.isEmpty() && (looksFinished || owned.equals(told))) {
+      if (isRepeated && (looksFinished || owned.equals(told))) {
         taking.ifPresent(hidden::addAll);
         target.ifPresent(hidden::addAll);
       }
