@@ -66,6 +66,7 @@ class OpenApiTest {
           && NEEDING_MORE.stream().map(api::operation).noneMatch(operation::equals)) {
         for (ApiRequest example : maker.examples(operation)) {
           assertThat(sendAsClient(example).status()).as("%s", example).isBetween(200, 299);
+          DEPLOYMENT.giveUpKafkaPorts();
         }
       }
     }

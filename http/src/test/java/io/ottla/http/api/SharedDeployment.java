@@ -61,6 +61,10 @@ final class SharedDeployment implements BeforeAllCallback, AfterAllCallback {
     served.showPeerCertificate(until);
   }
 
+  void giveUpKafkaPorts() {
+    served.giveUpKafkaPorts();
+  }
+
   /** The number of requests under way, including streams. */
   int requestsUnderWay() {
     return served.requestsUnderWay();
