@@ -203,6 +203,7 @@ class OpenApiTest {
       answer = connection.read();
     }
     assertThat(answer).as("%s", request).isPresent();
+    DEPLOYMENT.wantNoKafkaPorts();
     if (answer.get().isLast()) {
       connection.close();
       connection = null;

@@ -8,6 +8,7 @@ import io.ottla.broker.host.BrokerSettings;
 import io.ottla.broker.host.Cluster;
 import io.ottla.broker.host.Deployment;
 import io.ottla.broker.port.KafkaAddress;
+import io.ottla.broker.port.KafkaPorts;
 import io.ottla.broker.port.ServerAddress;
 import io.ottla.broker.space.DiskReserve;
 import io.ottla.disk.SystemDisk;
@@ -85,6 +86,11 @@ final class ServedDeployment implements AutoCloseable {
 
   int port() {
     return server.port();
+  }
+
+  /** Nothing here opens ports for Kafka's clients, so a cluster that wants some is never ready. */
+  void wantNoKafkaPorts() {
+    deployment.all().forEach(cluster -> cluster.places().ports().choose(KafkaPorts.NONE));
   }
 
   /** Shows these numbers as those of Kafka's clients. */

@@ -52,6 +52,10 @@ final class SharedDeployment implements BeforeAllCallback, AfterAllCallback {
     return directory;
   }
 
+  void wantNoKafkaPorts() {
+    served.wantNoKafkaPorts();
+  }
+
   /** Shows these numbers as those of Kafka's clients. */
   void showKafka(KafkaNumbers numbers) {
     served.showKafka(numbers);
