@@ -4,10 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.testkit.Api;
 import io.ottla.testkit.LineStream;
-import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +18,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -33,9 +31,8 @@ class CutAnswerIT {
   private static final Duration SOON = Duration.ofSeconds(10);
   private static final Map<String, String> NDJSON = Map.of("Accept", "application/x-ndjson");
 
-  @TempDir private static Path directory;
+  @RegisterExtension private static final SharedServer SERVER = new SharedServer();
 
-  @AutoClose private static ServerProcess server;
   @AutoClose private static Api api;
 
   private final long seed = Long.getLong("ottla.seed", System.nanoTime());
@@ -48,10 +45,8 @@ class CutAnswerIT {
   private int late;
 
   @BeforeAll
-  static void start() throws IOException, InterruptedException {
-    server = new TestServer(directory).start();
-    api = new Api(server.url(), Duration.ofSeconds(20));
-    api.post("/cluster", Api.object().put("name", "c1")).expect(201);
+  static void connect() {
+    api = new Api(SERVER.url(), Duration.ofSeconds(20));
   }
 
   @BeforeEach
@@ -137,7 +132,7 @@ class CutAnswerIT {
 
   private Lines lines(String path) throws IOException {
     List<String> lines = new ArrayList<>();
-    try (LineStream stream = LineStream.open(server.url(), path, NDJSON)) {
+    try (LineStream stream = LineStream.open(SERVER.url(), path, NDJSON)) {
       if (stream.status() == SUPERSEDED && late-- > 0) {
         return lines(path);
       }
@@ -163,7 +158,7 @@ class CutAnswerIT {
   /** Every fourth cut is within the head. */
   private void cut(String path, Map<String, String> headers) throws IOException {
     int limitBytes = random.nextInt(4) == 0 ? random.nextInt(120) : random.nextInt(20_000);
-    byte[] read = CutConnection.get(server.url(), path, headers, limitBytes, random.nextBoolean());
+    byte[] read = CutConnection.get(SERVER.url(), path, headers, limitBytes, random.nextBoolean());
     late += read.length == 0 ? 1 : 0;
     if (read.length > 12) {
       assertThat(new String(read, 0, 12, StandardCharsets.US_ASCII)).isEqualTo("HTTP/1.1 200");

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.testkit.Api;
 import io.ottla.testkit.CuttingProxy;
-import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -24,6 +23,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
@@ -35,17 +35,16 @@ class NdjsonUploadIT {
 
   @TempDir private static Path directory;
 
-  @AutoClose private static ServerProcess server;
+  @RegisterExtension private static final SharedServer SERVER = new SharedServer();
+
   @AutoClose private static Api api;
   private static int tests;
 
   private final String topic = "quakes-" + tests++;
 
   @BeforeAll
-  static void start() throws IOException, InterruptedException {
-    server = new TestServer(directory).start();
-    api = new Api(server.url(), Duration.ofSeconds(30));
-    api.post("/cluster", Api.object().put("name", "c1")).expect(201);
+  static void connect() {
+    api = new Api(SERVER.url(), Duration.ofSeconds(30));
   }
 
   @BeforeEach
@@ -116,7 +115,7 @@ class NdjsonUploadIT {
     String path = uploadPath() + "&sequence=0&producer_id=" + producer;
     AtomicLong cutBytes = new AtomicLong(1_000);
     List<String> answers = new ArrayList<>();
-    try (CuttingProxy proxy = CuttingProxy.open(server.url(), cuts(cutBytes))) {
+    try (CuttingProxy proxy = CuttingProxy.open(SERVER.url(), cuts(cutBytes))) {
       for (long size = 1_000; size < Files.size(FILE); size = size * 7 / 4) {
         cutBytes.set(size);
         answers.add(curlAt(proxy.url().toString(), path, "-H", LINES, "-T", FILE.toString()));
@@ -136,7 +135,7 @@ class NdjsonUploadIT {
   @Test
   void whatTricklesInCanBeReadAtOnce() throws IOException, InterruptedException {
     Process curl =
-        curlProcess(server.url() + "/events?lines=value&topic=" + topic, "-H", LINES, "-T", "-");
+        curlProcess(SERVER.url() + "/events?lines=value&topic=" + topic, "-H", LINES, "-T", "-");
     try (OutputStream input = curl.getOutputStream()) {
       for (int i = 1; i <= 3; i++) {
         input.write(("{\"n\":" + i + "}\n").getBytes(StandardCharsets.UTF_8));
@@ -213,7 +212,7 @@ class NdjsonUploadIT {
   }
 
   private JsonNode curl(String path, String... options) throws IOException, InterruptedException {
-    String answer = curlAt(server.url().toString(), path, options);
+    String answer = curlAt(SERVER.url().toString(), path, options);
     JsonNode json = Api.parse(answer);
     assertThat(json.has("code")).as(answer).isFalse();
     return json;

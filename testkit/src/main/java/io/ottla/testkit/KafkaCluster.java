@@ -1,6 +1,7 @@
 package io.ottla.testkit;
 
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -77,6 +78,11 @@ public final class KafkaCluster implements AutoCloseable {
   /** The server's HTTP interface. */
   public Api api() {
     return api;
+  }
+
+  /** The address of the server's HTTP interface. */
+  public URI url() {
+    return process.url();
   }
 
   /** The port of the first broker; those of the others follow. */

@@ -14,12 +14,10 @@ import io.ottla.client.producer.OttlaProducer;
 import io.ottla.client.producer.ProducerConfig;
 import io.ottla.client.producer.ProducerRecord;
 import io.ottla.client.producer.RecordMetadata;
-import io.ottla.system.TestServer;
+import io.ottla.system.SharedServer;
 import io.ottla.testkit.Api;
-import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -34,27 +32,24 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The client library against a server that runs as a process of its own. */
 class ClientIT {
   private static final int RECORDS = 10_000;
   private static final Duration SOON = Duration.ofSeconds(20);
 
-  @AutoClose private static ServerProcess server;
+  @RegisterExtension private static final SharedServer SERVER = new SharedServer();
+
   @AutoClose private static Api api;
   private static int tests;
-
-  @TempDir private static Path directory;
 
   /** Of one test, as members of others may still be known. */
   private final String group = "g" + tests++;
 
   @BeforeAll
-  static void start() throws IOException, InterruptedException {
-    server = new TestServer(directory).start();
-    api = new Api(server.url(), Duration.ofSeconds(20));
-    api.post("/cluster", Api.object().put("name", "c1")).expect(201);
+  static void connect() {
+    api = new Api(SERVER.url(), Duration.ofSeconds(20));
   }
 
   @BeforeEach
@@ -68,11 +63,11 @@ class ClientIT {
   }
 
   private OttlaProducer producer() {
-    return new OttlaProducer(ProducerConfig.builder(server.url().toString()).build());
+    return new OttlaProducer(ProducerConfig.builder(SERVER.url().toString()).build());
   }
 
   private ConsumerConfig.Builder config() {
-    return ConsumerConfig.builder(server.url().toString()).group(group).autoCommit(false);
+    return ConsumerConfig.builder(SERVER.url().toString()).group(group).autoCommit(false);
   }
 
   private OttlaConsumer consumer() {
@@ -215,7 +210,7 @@ class ClientIT {
   @Test
   void anInvalidRecordFailsAloneWithItsCode() throws Exception {
     ProducerConfig config =
-        ProducerConfig.builder(server.url().toString()).linger(Duration.ofMinutes(1)).build();
+        ProducerConfig.builder(SERVER.url().toString()).linger(Duration.ofMinutes(1)).build();
     try (OttlaProducer producer = new OttlaProducer(config)) {
       CompletableFuture<RecordMetadata> good = producer.send(ProducerRecord.ofJson("t", "k", "1"));
       CompletableFuture<RecordMetadata> large =
@@ -242,8 +237,8 @@ class ClientIT {
   void theExampleOfTheReadmeRuns() throws Exception {
     api.post("/topic", Api.object().put("name", "liked").put("cluster", "c1")).expect(201);
 
-    JavaExample.publish(server.url().toString());
-    JavaExample.read(server.url().toString());
+    JavaExample.publish(SERVER.url().toString());
+    JavaExample.read(SERVER.url().toString());
 
     assertThat(api.get("/offset?group=g1&topic=liked").expect(200).required("partitions"))
         .anyMatch(row -> row.required("committed").asLong(0) > 0);
@@ -254,7 +249,7 @@ class ClientIT {
     for (String topic : List.of("orders", "orders.failed", "visits")) {
       api.post("/topic", Api.object().put("name", topic).put("cluster", "c1")).expect(201);
     }
-    String url = server.url().toString();
+    String url = SERVER.url().toString();
 
     ClientGuide.deadLetters(url);
     ClientGuide.types(url);

@@ -4,10 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.ottla.system.History;
-import io.ottla.system.TestServer;
+import io.ottla.system.SharedServer;
 import io.ottla.system.Writers;
 import io.ottla.testkit.Api;
-import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -20,30 +19,27 @@ import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
 /** Commits show in the SQL view of every broker, and as plain JSON in the offsets' topic. */
 class CatalogFollowsIT {
-  private static final String TOPIC = "orders";
-  private static final String GROUP = "g1";
+  private static final String TOPIC = "catalogued";
+  private static final String GROUP = "cataloguers";
   private static final Duration PATIENCE = Duration.ofSeconds(10);
   private static final String COMMITS =
       "SELECT c.partition_number, c.\"offset\" FROM offset_commitments c"
           + " JOIN consumer_groups g ON g.id = c.consumer_group_id"
           + " JOIN topics t ON t.id = c.topic_id"
-          + " WHERE g.group_name = 'g1' AND t.name = 'orders'";
+          + " WHERE g.group_name = 'cataloguers' AND t.name = 'catalogued'";
 
-  @TempDir private static Path directory;
+  @RegisterExtension private static final SharedServer SERVER = new SharedServer();
 
-  @AutoClose private static ServerProcess server;
   @AutoClose private static Api api;
 
   @BeforeAll
   static void start() throws IOException, InterruptedException {
-    server = new TestServer(directory).start();
-    api = new Api(server.url(), Duration.ofSeconds(20));
-    api.post("/cluster", Api.object().put("name", "c1")).expect(201);
+    api = new Api(SERVER.url(), Duration.ofSeconds(20));
     api.post("/topic", Api.object().put("name", TOPIC)).expect(201);
     Writers.produce(api, TOPIC, new History(), new AtomicLong(), 300);
   }
@@ -56,7 +52,7 @@ class CatalogFollowsIT {
       Map<Integer, Long> committed = pollAndCommit();
 
       for (int broker = 1; broker <= 3; broker++) {
-        Path catalog = directory.resolve("data/c1/broker-" + broker + "/catalog.db");
+        Path catalog = SERVER.dataDirectory().resolve("c1/broker-" + broker + "/catalog.db");
         await().untilAsserted(() -> assertThat(commitsIn(catalog)).isEqualTo(committed));
       }
     }

@@ -3,12 +3,10 @@ package io.ottla.system.groups;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.system.History;
-import io.ottla.system.TestServer;
+import io.ottla.system.SharedServer;
 import io.ottla.system.Writers;
 import io.ottla.testkit.Api;
-import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,14 +19,14 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /** Three members share six partitions; one falls silent and comes back. */
 @Isolated("it measures how long something takes")
 class GroupHandOverIT {
-  private static final String TOPIC = "orders";
-  private static final String GROUP = "g1";
+  private static final String TOPIC = "handed-over";
+  private static final String GROUP = "handing-over";
   private static final Duration SESSION = Duration.ofSeconds(2);
 
   /** The contract's: so long after its session's end the others have what a member owned. */
@@ -40,16 +38,13 @@ class GroupHandOverIT {
   private final GroupHistory history = new GroupHistory(SESSION.toNanos());
   private final History produced = new History();
   private final AtomicLong counter = new AtomicLong();
-  @AutoClose private ServerProcess server;
-  @AutoClose private Api api;
+  @RegisterExtension private static final SharedServer SERVER = new SharedServer();
 
-  @TempDir private Path directory;
+  @AutoClose private Api api;
 
   @BeforeEach
   void start() throws IOException, InterruptedException {
-    server = new TestServer(directory).start();
-    api = new Api(server.url(), Duration.ofSeconds(20));
-    api.post("/cluster", Api.object().put("name", "c1")).expect(201);
+    api = new Api(SERVER.url(), Duration.ofSeconds(20));
     api.post("/topic", Api.object().put("name", TOPIC).put("partitions", 6)).expect(201);
     produce(600);
   }

@@ -3,11 +3,11 @@ package io.ottla.system.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.system.SharedServer;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.KafkaCluster;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -27,10 +27,9 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InconsistentGroupProtocolException;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -38,18 +37,13 @@ import tools.jackson.databind.node.ObjectNode;
 class KafkaAndHttpIT {
   private static final Duration SOON = Duration.ofSeconds(20);
 
+  @RegisterExtension private static final SharedServer SHARED = new SharedServer();
+
   private static KafkaCluster server;
 
-  @TempDir private static Path directory;
-
   @BeforeAll
-  static void start() throws IOException, InterruptedException {
-    server = KafkaCluster.start(directory);
-  }
-
-  @AfterAll
-  static void stop() {
-    server.close();
+  static void find() {
+    server = SHARED.cluster();
   }
 
   @Test

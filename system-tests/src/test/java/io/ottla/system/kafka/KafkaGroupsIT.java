@@ -2,10 +2,10 @@ package io.ottla.system.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.system.SharedServer;
 import io.ottla.testkit.KafkaCluster;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -29,9 +29,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.errors.WakeupException;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -43,6 +42,8 @@ class KafkaGroupsIT {
   private static final int PARTITIONS = 6;
   private static final Duration SETTLES_WITHIN = Duration.ofSeconds(20);
 
+  @RegisterExtension private static final SharedServer SHARED = new SharedServer();
+
   private static KafkaCluster server;
 
   private final int rounds = Integer.getInteger("ottla.rounds", 4);
@@ -53,16 +54,9 @@ class KafkaGroupsIT {
   /** How often each record was handled by somebody. */
   private final Map<String, Integer> handled = new ConcurrentHashMap<>();
 
-  @TempDir private static Path directory;
-
   @BeforeAll
-  static void start() throws IOException, InterruptedException {
-    server = KafkaCluster.start(directory);
-  }
-
-  @AfterAll
-  static void stop() {
-    server.close();
+  static void find() {
+    server = SHARED.cluster();
   }
 
   @ParameterizedTest
