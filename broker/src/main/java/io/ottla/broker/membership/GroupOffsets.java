@@ -98,14 +98,7 @@ public final class GroupOffsets {
         case Answer.Ok<Topic>(Topic topic) -> {
           refusals.add(Optional.empty());
           TopicPartition partition = new TopicPartition(topic.id(), commit.partition().partition());
-          int leaderEpoch =
-              commit.leaderEpoch() == LogBounds.UNKNOWN_EPOCH
-                  ? new LeaderBounds(cluster).epochBefore(partition, commit.offset())
-                  : commit.leaderEpoch();
-          offsets.put(
-              partition,
-              CommittedOffset.of(
-                  topic.name(), commit.offset(), leaderEpoch, commit.metadata(), nowMs));
+          offsets.put(partition, stored(new LeaderBounds(cluster), partition, commit, nowMs));
         }
         case Answer.Refused<Topic>(Refusal why) -> {
           if (why.code() == RefusalCode.NOT_READY) {
@@ -121,6 +114,21 @@ public final class GroupOffsets {
         .of(cluster, request.group())
         .decide(s -> s.coordinators().commit(commit, s.topics(), s.nowMs()))
         .then(granted -> Answer.ok(new CommitOutcome(granted.value(), refusals)));
+  }
+
+  /**
+   * Returns a commit as it is kept. Leader epochs begin at 1 here. So 0 comes from a Kafka, or from
+   * a client that knows no epochs, and says as little as -1.
+   */
+  private static CommittedOffset stored(
+      LogBounds bounds, TopicPartition partition, Commit commit, long nowMs) {
+    long offset = commit.offset();
+    int leaderEpoch =
+        commit.leaderEpoch() > 0 ? commit.leaderEpoch() : bounds.epochBefore(partition, offset);
+    CommittedOffset stored =
+        CommittedOffset.of(
+            commit.partition().topic(), offset, leaderEpoch, commit.metadata(), nowMs);
+    return bounds.stillIs(partition, stored) == offset ? stored : stored.asUnfit();
   }
 
   private Optional<Refusal> refusal(ServingCluster cluster, String group) {
@@ -185,7 +193,9 @@ public final class GroupOffsets {
                         topic ->
                             named.put(
                                 new NamedPartition(topic.name(), partition.partition()),
-                                offset.at(bounds.stillIs(partition, offset)))));
+                                offset.isUnfit()
+                                    ? offset
+                                    : offset.at(bounds.stillIs(partition, offset)))));
     return named;
   }
 

@@ -301,7 +301,7 @@ class PartitionStoreTest {
   @Test
   void recordsOfTheOffsetsTopicBecomeGroupsAndSurviveARestore() throws IOException {
     TopicPartition partition = new TopicPartition(LIKED, 0);
-    CommittedOffset offset = new CommittedOffset("liked", 18, 3, "", 99, Map.of());
+    CommittedOffset offset = new CommittedOffset("liked", 18, 3, true, "", 99, Map.of());
     GroupRecord record = new GroupRecord.OffsetSet("g1", partition, offset);
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.LZ4);
     builder.append(

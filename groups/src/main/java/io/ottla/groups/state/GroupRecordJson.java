@@ -27,7 +27,7 @@ import tools.jackson.databind.node.ObjectNode;
  *    "session_timeout_ms":45000,"auto_commit":true,"active":true,"since":<ms>,
  *    "assignment":[{"topic":"liked","topic_id":"<uuid>","partition":0,"epoch":3,"revoking":false}],"metadata":""}
  * {"type":"offset","group":"g1","topic":"liked","topic_id":"<uuid>","partition":0}
- *   {"version":1,"offset":18,"leader_epoch":-1,"metadata":"","committed_at":<ms>}
+ *   {"version":1,"offset":18,"leader_epoch":-1,"metadata":"","committed_at":<ms>[,"unfit":true]}
  * }</pre>
  *
  * Unknown fields of a value are kept and written again. A record of an unknown type is a {@link
@@ -54,7 +54,7 @@ public final class GroupRecordJson {
           "assignment",
           "metadata");
   private static final Set<String> OFFSET_FIELDS =
-      Set.of("version", "offset", "leader_epoch", "metadata", "committed_at");
+      Set.of("version", "offset", "leader_epoch", "metadata", "committed_at", "unfit");
 
   private GroupRecordJson() {}
 
@@ -272,6 +272,9 @@ public final class GroupRecordJson {
         .put("leader_epoch", offset.leaderEpoch())
         .put("metadata", offset.metadata())
         .put("committed_at", offset.committedAtMs());
+    if (offset.isUnfit()) {
+      node.put("unfit", true);
+    }
     return withOther(node, offset.other());
   }
 
@@ -280,6 +283,7 @@ public final class GroupRecordJson {
         topic,
         node.required("offset").longValue(),
         node.required("leader_epoch").intValue(),
+        node.path("unfit").asBoolean(false),
         node.required("metadata").stringValue(),
         node.required("committed_at").longValue(),
         other(node, OFFSET_FIELDS));

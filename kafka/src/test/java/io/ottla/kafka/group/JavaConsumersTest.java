@@ -228,6 +228,32 @@ class JavaConsumersTest {
     }
   }
 
+  /** Commits copied from a Kafka have its first epoch, and some clients always write 0. */
+  @Test
+  void aCommitWithTheEpochThatNoLeaderHasHereCounts() throws Exception {
+    var partition = new TopicPartition("t", 0);
+    try (Admin admin = admin();
+        KafkaConsumer<String, String> consumer = consumer("copied", Map.of())) {
+      var commit = new OffsetAndMetadata(7, Optional.of(0), "");
+      admin.alterConsumerGroupOffsets("copied", Map.of(partition, commit)).all().get();
+      consumer.assign(List.of(partition));
+
+      assertThat(read(consumer, EVENTS - 7).getFirst().offset()).isEqualTo(7);
+    }
+  }
+
+  @Test
+  void aCommitThatNeverFittedTheLogIsToldAsItCame() throws Exception {
+    var commits =
+        Map.of(new TopicPartition("t", 0), new OffsetAndMetadata(EVENTS + 10, Optional.of(1), ""));
+    try (Admin admin = admin()) {
+      admin.alterConsumerGroupOffsets("ahead", commits).all().get();
+
+      assertThat(admin.listConsumerGroupOffsets("ahead").partitionsToOffsetAndMetadata().get())
+          .isEqualTo(commits);
+    }
+  }
+
   /** kafkajs commits -2 for the earliest offset and -1 for the latest, and reads them back. */
   @Test
   void aNegativeCommitIsKeptForKafkasClientsAndIsNoneOverHttp() {
