@@ -66,7 +66,6 @@ class OpenApiTest {
           && NEEDING_MORE.stream().map(api::operation).noneMatch(operation::equals)) {
         for (ApiRequest example : maker.examples(operation)) {
           assertThat(sendAsClient(example).status()).as("%s", example).isBetween(200, 299);
-          DEPLOYMENT.giveUpKafkaPorts();
         }
       }
     }

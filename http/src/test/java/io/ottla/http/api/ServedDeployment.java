@@ -5,7 +5,6 @@ import io.ottla.access.token.TokenFile;
 import io.ottla.access.token.Tokens;
 import io.ottla.broker.UseCases;
 import io.ottla.broker.host.BrokerSettings;
-import io.ottla.broker.host.Cluster;
 import io.ottla.broker.host.Deployment;
 import io.ottla.broker.port.KafkaAddress;
 import io.ottla.broker.port.KafkaPorts;
@@ -100,13 +99,6 @@ final class ServedDeployment implements AutoCloseable {
 
   void showPeerCertificate(Instant until) {
     server.showPeerCertificate(() -> until);
-  }
-
-  /** Notes that the ports for Kafka's clients stay closed. Readiness would wait for them. */
-  void giveUpKafkaPorts() {
-    for (Cluster cluster : deployment.all()) {
-      var _ = cluster.places().ports().failed(1, "these tests have no server for Kafka's clients");
-    }
   }
 
   /** The number of requests under way, including streams. */

@@ -65,10 +65,6 @@ final class SharedDeployment implements BeforeAllCallback, AfterAllCallback {
     served.showPeerCertificate(until);
   }
 
-  void giveUpKafkaPorts() {
-    served.giveUpKafkaPorts();
-  }
-
   /** The number of requests under way, including streams. */
   int requestsUnderWay() {
     return served.requestsUnderWay();
