@@ -13,8 +13,8 @@ public final class ClusterApis {
   /** Returns the rows. */
   public static List<Api<?>> all(FirstUse firstUse) {
     return List.of(
-        Api.of(ApiKeys.METADATA, 0, 13, Api.SMALL, new Metadata(firstUse)),
-        Api.of(ApiKeys.DESCRIBE_TOPIC_PARTITIONS, 0, 0, Api.SMALL, new DescribeTopicPartitions()),
+        Api.ofRead(ApiKeys.METADATA, 0, 13, new Metadata(firstUse)),
+        Api.ofRead(ApiKeys.DESCRIBE_TOPIC_PARTITIONS, 0, 0, new DescribeTopicPartitions()),
         Api.of(ApiKeys.DESCRIBE_CLUSTER, 0, 2, Api.SMALL, new DescribeCluster()),
         Api.of(ApiKeys.FIND_COORDINATOR, 0, 6, Api.SMALL, new FindCoordinator()),
         Api.of(ApiKeys.LIST_PARTITION_REASSIGNMENTS, 0, 0, Api.SMALL, _ -> noReassignments()),

@@ -18,8 +18,8 @@ public final class FetchApis {
   /** Returns the rows of these APIs. All callers of the result share the memory for answers. */
   public static List<Api<?>> all() {
     return List.of(
-        Api.of(ApiKeys.FETCH, 4, 18, Api.SMALL, new Fetch(new ReadBuffers(BUFFERS, PIECES))),
-        Api.of(ApiKeys.LIST_OFFSETS, 1, 11, Api.SMALL, new ListOffsets()),
-        Api.of(ApiKeys.OFFSET_FOR_LEADER_EPOCH, 2, 4, Api.SMALL, new OffsetForLeaderEpoch()));
+        Api.ofRead(ApiKeys.FETCH, 4, 18, new Fetch(new ReadBuffers(BUFFERS, PIECES))),
+        Api.ofRead(ApiKeys.LIST_OFFSETS, 1, 11, new ListOffsets()),
+        Api.ofRead(ApiKeys.OFFSET_FOR_LEADER_EPOCH, 2, 4, new OffsetForLeaderEpoch()));
   }
 }

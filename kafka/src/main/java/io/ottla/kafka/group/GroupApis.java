@@ -16,12 +16,12 @@ public final class GroupApis {
         Api.of(ApiKeys.HEARTBEAT, 0, 4, Api.SMALL, new Heartbeat()),
         Api.of(ApiKeys.LEAVE_GROUP, 0, 5, Api.SMALL, new LeaveGroup()),
         Api.of(ApiKeys.OFFSET_COMMIT, 2, 10, Api.MEDIUM, new OffsetCommit()),
-        Api.of(ApiKeys.OFFSET_FETCH, 1, 10, Api.SMALL, new OffsetFetch()),
-        Api.of(ApiKeys.DESCRIBE_GROUPS, 0, 6, Api.SMALL, new DescribeGroups()),
-        Api.of(ApiKeys.LIST_GROUPS, 0, 5, Api.SMALL, new ListGroups()),
+        Api.ofRead(ApiKeys.OFFSET_FETCH, 1, 10, new OffsetFetch()),
+        Api.ofRead(ApiKeys.DESCRIBE_GROUPS, 0, 6, new DescribeGroups()),
+        Api.ofRead(ApiKeys.LIST_GROUPS, 0, 5, new ListGroups()),
         Api.of(ApiKeys.DELETE_GROUPS, 0, 3, Api.SMALL, new DeleteGroups()),
         Api.of(ApiKeys.OFFSET_DELETE, 0, 0, Api.SMALL, new OffsetDelete()),
         Api.of(ApiKeys.CONSUMER_GROUP_HEARTBEAT, 0, 1, Api.SMALL, new ConsumerGroupHeartbeat()),
-        Api.of(ApiKeys.CONSUMER_GROUP_DESCRIBE, 0, 1, Api.SMALL, new ConsumerGroupDescribe()));
+        Api.ofRead(ApiKeys.CONSUMER_GROUP_DESCRIBE, 0, 1, new ConsumerGroupDescribe()));
   }
 }

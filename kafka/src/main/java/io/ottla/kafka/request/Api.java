@@ -1,5 +1,6 @@
 package io.ottla.kafka.request;
 
+import java.time.Duration;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
@@ -34,5 +35,23 @@ public record Api<T extends ApiMessage>(
   public static <T extends ApiMessage> Api<T> of(
       ApiKeys key, int lowest, int highest, int maxFrameBytes, Handler<T> handler) {
     return new Api<>(key, (short) lowest, (short) highest, maxFrameBytes, handler);
+  }
+
+  /**
+   * Creates the row of a small request whose answer tells what is there, and commits nothing. A
+   * leader that was paused or cut off would answer from the past, so it has to prove its lead
+   * first.
+   */
+  public static <T extends ApiMessage> Api<T> ofRead(
+      ApiKeys key, int lowest, int highest, Handler<T> handler) {
+    return of(
+        key,
+        lowest,
+        highest,
+        SMALL,
+        call ->
+            call.seat().cluster().provesLeaders(Duration.ZERO)
+                ? handler.handle(call)
+                : new Reply.Close("this node cannot prove that it still leads"));
   }
 }

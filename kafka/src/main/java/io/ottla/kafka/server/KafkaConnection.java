@@ -18,9 +18,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
-import java.util.EnumSet;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -45,23 +43,6 @@ final class KafkaConnection {
 
   /** The longest sleep of a throttled connection, after which it looks whether it was closed. */
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
-
-  /**
-   * The requests whose answers tell what is there, and commit nothing. A leader that was paused or
-   * cut off would answer them from the past, so it has to prove its lead first.
-   */
-  private static final Set<ApiKeys> READS =
-      EnumSet.of(
-          ApiKeys.FETCH,
-          ApiKeys.LIST_OFFSETS,
-          ApiKeys.OFFSET_FOR_LEADER_EPOCH,
-          ApiKeys.OFFSET_FETCH,
-          ApiKeys.METADATA,
-          ApiKeys.DESCRIBE_TOPIC_PARTITIONS,
-          ApiKeys.DESCRIBE_CONFIGS,
-          ApiKeys.LIST_GROUPS,
-          ApiKeys.DESCRIBE_GROUPS,
-          ApiKeys.CONSUMER_GROUP_DESCRIBE);
 
   private final Wire wire;
   private final Seat seat;
@@ -282,9 +263,6 @@ final class KafkaConnection {
     }
     if (Audit.CHANGES.contains(api.key())) {
       request.change = body.toString();
-    }
-    if (READS.contains(api.key()) && !seat.cluster().provesLeaders(Duration.ZERO)) {
-      return new Reply.Close("this node cannot prove that it still leads");
     }
     Reply known = caller.answer(body);
     return known == null

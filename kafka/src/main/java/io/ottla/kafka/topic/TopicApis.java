@@ -18,7 +18,7 @@ public final class TopicApis {
         Api.of(ApiKeys.CREATE_TOPICS, 2, 7, Api.MEDIUM, new CreateTopics()),
         Api.of(ApiKeys.DELETE_TOPICS, 1, 6, Api.SMALL, new DeleteTopics()),
         Api.of(ApiKeys.CREATE_PARTITIONS, 0, 3, Api.SMALL, new CreatePartitions()),
-        Api.of(ApiKeys.DESCRIBE_CONFIGS, 1, 4, Api.SMALL, new DescribeConfigs(createsOnFirstUse)),
+        Api.ofRead(ApiKeys.DESCRIBE_CONFIGS, 1, 4, new DescribeConfigs(createsOnFirstUse)),
         Api.of(ApiKeys.ALTER_CONFIGS, 0, 2, Api.SMALL, new AlterConfigs()),
         Api.of(ApiKeys.INCREMENTAL_ALTER_CONFIGS, 0, 1, Api.SMALL, new IncrementalAlterConfigs()),
         Api.of(ApiKeys.DELETE_RECORDS, 0, 2, Api.SMALL, new DeleteRecords()),
