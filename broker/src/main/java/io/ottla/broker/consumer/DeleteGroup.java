@@ -2,6 +2,8 @@ package io.ottla.broker.consumer;
 
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Done;
+import io.ottla.broker.answer.Refusal;
+import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
@@ -25,7 +27,18 @@ public final class DeleteGroup {
     return directory.cluster(cluster).then(found -> delete(found, name));
   }
 
+  /** Deletes a group. Whoever has waited for the end of a session need not wait for the timer. */
   private Answer<Done> delete(ServingCluster cluster, String name) {
+    Answer<Done> answer = decide(cluster, name);
+    if (answer instanceof Answer.Refused<Done>(Refusal refusal)
+        && refusal.code() == RefusalCode.GROUP_ACTIVE) {
+      coordinators.endSessions(cluster, name);
+      return decide(cluster, name);
+    }
+    return answer;
+  }
+
+  private Answer<Done> decide(ServingCluster cluster, String name) {
     var delete = new GroupRequest.Delete(name);
     return coordinators
         .of(cluster, name)

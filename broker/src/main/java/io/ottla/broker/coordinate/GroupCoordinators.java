@@ -137,6 +137,11 @@ public final class GroupCoordinators implements AutoCloseable {
     }
   }
 
+  /** Ends the sessions that are over at a group's coordinator, without waiting for the timer. */
+  public void endSessions(ServingCluster cluster, String group) {
+    tick(cluster, of(cluster, group));
+  }
+
   private void tick(ServingCluster cluster, CoordinatorRunner runner) {
     try {
       Answer<Granted<Forgotten>> answer =

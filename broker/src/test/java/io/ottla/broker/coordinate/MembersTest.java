@@ -242,7 +242,7 @@ class MembersTest {
     assertThat(refusal(deleteGroup()).code()).isEqualTo(RefusalCode.GROUP_ACTIVE);
 
     it.nowMs.addAndGet(46_000);
-    await().until(() -> deleteGroup() instanceof Answer.Ok<Done>);
+    value(deleteGroup()); // at once, and not only after the next step of the timer
 
     assertThat(refusal(deleteGroup()).code()).isEqualTo(RefusalCode.GROUP_NOT_FOUND);
     assertThat(refusal(it.groups.one(Optional.empty(), group)).code())
