@@ -90,7 +90,7 @@
       **/GrowthTest.java, **/MovingLeadTest.java, **/ClientMemoryTest.java, **/SurvivingProducerTest.java, **/DocumentsIT.java, **/GrowthIT.java,
       **/RecoverIT.java, **/system/NodesIT.java, **/KafkaNodesIT.java, **/KafkaRollingStopsIT.java, **/KafkaProducerIT.java,
       **/KafkaExactlyOnceIT.java, **/BigGroupIT.java, **/ManyConnectionsIT.java, **/FullSharesIT.java, **/StreamResumeIT.java,
-      **/BrowserStreamIT.java, **/*ChaosIT.java, **/*AttackIT.java, **/SeededBugsIT.java,
+      **/BrowserStreamIT.java, **/InterruptedChangesIT.java, **/*ChaosIT.java, **/*AttackIT.java, **/SeededBugsIT.java,
       **/RotOnNodesTest.java, **/RecoveredMetadataTest.java
     </slow.tests>
   </properties>
