@@ -79,8 +79,12 @@ class GroupRecoveryTest {
         AckedEvents.awaitWhole(deployment, "c1", broker);
       }
       var control = new ControlBroker(deployment.deployment());
-      for (int broker = 1; broker <= brokers; broker++) {
+      // Broker 1 goes last, so that it has the entries of the elections that the first crash causes.
+      for (int broker = brokers; broker >= 1; broker--) {
         value(control.stop("c1", broker, StopMode.CRASH));
+        if (broker == 3) {
+          deployment.awaitReady();
+        }
       }
     }
     return data;
