@@ -2,6 +2,8 @@
 //
 // produce SERVERS TOPIC COUNT          sends COUNT records with keys and headers
 // consume SERVERS TOPIC GROUP          reads what the group has not committed, and commits it
+// lag SERVERS TOPIC GROUP              commits offset 3 of partition 0, and deletes its records before offset 6
+// rewind SERVERS TOPIC GROUP           resets the group to the earliest offsets
 const { Kafka, logLevel } = require('kafkajs')
 
 const [action, servers, topic, last] = process.argv.slice(2)
@@ -40,7 +42,21 @@ async function consume () {
   await consumer.disconnect()
 }
 
-({ produce, consume })[action]().catch(error => {
+async function administer (steps) {
+  const admin = kafka.admin()
+  await admin.connect()
+  await steps(admin)
+  await admin.disconnect()
+}
+
+const lag = () => administer(async admin => {
+  await admin.setOffsets({ groupId: last, topic, partitions: [{ partition: 0, offset: '3' }] })
+  await admin.deleteTopicRecords({ topic, partitions: [{ partition: 0, offset: '6' }] })
+})
+
+const rewind = () => administer(admin => admin.resetOffsets({ groupId: last, topic, earliest: true }))
+
+;({ produce, consume, lag, rewind })[action]().catch(error => {
   console.error(error)
   process.exit(1)
 })

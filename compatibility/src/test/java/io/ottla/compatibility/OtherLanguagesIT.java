@@ -86,6 +86,23 @@ class OtherLanguagesIT {
         .containsExactly("k0 v0 h0");
   }
 
+  /** In both cases kafkajs commits -2, which stands for the earliest offset. */
+  @Test
+  void kafkajsGoesOnBehindRetentionAndAfterAReset() throws IOException, InterruptedException {
+    Judge client = Judge.node("kafkajs");
+    String servers = cluster.bootstrapServers();
+    cluster.createTopic("trimmed", 1);
+    client.run("produce", servers, "trimmed", "10");
+    List<String> left = List.of("k6 v6 h6", "k7 v7 h7", "k8 v8 h8", "k9 v9 h9");
+
+    for (String step : List.of("lag", "rewind")) {
+      client.run(step, servers, "trimmed", "slow");
+      String printed = client.run("consume", servers, "trimmed", "slow");
+
+      assertThat(printed.lines().filter(line -> line.startsWith("k"))).as(step).isEqualTo(left);
+    }
+  }
+
   /** Publishes new values for a few keys, into segments so small that most are soon compacted. */
   private static void publishAgainAndAgain() throws IOException, InterruptedException {
     var topic = Api.object().put("name", COMPACTED).put("partitions", 1);
