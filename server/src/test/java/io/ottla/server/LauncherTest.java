@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -99,6 +100,22 @@ class LauncherTest {
     Files.writeString(script, Files.readString(script).replace("/usr/lib/jvm", usual.toString()));
 
     assertThat(printedBy(serve(Map.of()))).contains("ran ").doesNotContain("unbound variable");
+  }
+
+  /**
+   * Java would take the former classes from the cache. A package's files are as old as its build.
+   */
+  @Test
+  void aCacheIsMadeAgainForOtherJarsHoweverOldTheyAre() throws IOException, InterruptedException {
+    Files.setLastModifiedTime(work.resolve("lib/ottla-server-1.jar"), FileTime.fromMillis(0));
+    Path library = Files.writeString(work.resolve("lib/library.jar"), "before");
+    Map<String, String> variables = Map.of("HOME", work.toString());
+    assertThat(printedBy(serve(variables))).contains("preparing Java");
+    assertThat(printedBy(serve(variables))).doesNotContain("preparing Java");
+
+    Files.setLastModifiedTime(Files.writeString(library, "behind"), FileTime.fromMillis(0));
+
+    assertThat(printedBy(serve(variables))).contains("preparing Java");
   }
 
   @Test
