@@ -79,7 +79,8 @@ class GroupRecoveryTest {
         AckedEvents.awaitWhole(deployment, "c1", broker);
       }
       var control = new ControlBroker(deployment.deployment());
-      // Broker 1 goes last, so that it has the entries of the elections that the first crash causes.
+      // Broker 1 goes last, so that it has the entries of the elections that the first crash
+      // causes.
       for (int broker = brokers; broker >= 1; broker--) {
         value(control.stop("c1", broker, StopMode.CRASH));
         if (broker == 3) {
