@@ -55,7 +55,7 @@ class ProducingTest {
         "{\"topic\":\"timed\",\"value\":1,\"timestamp\":5,\"producer_id\":"
             + producer()
             + ",\"sequence\":0}";
-    long beforeMs = System.currentTimeMillis();
+    long beforeMs = served.guardedMs();
 
     JsonNode first = api.post("/events", event).ok(201);
     JsonNode again = api.post("/events", event).ok(201);
@@ -63,7 +63,7 @@ class ProducingTest {
     JsonNode own = api.post("/events", "{\"topic\":\"timed\",\"value\":2,\"timestamp\":5}").ok(201);
 
     assertThat(topic.get("timestamp_type").asString()).isEqualTo("log_append_time");
-    assertThat(first.get("timestamp").asLong()).isBetween(beforeMs, System.currentTimeMillis());
+    assertThat(first.get("timestamp").asLong()).isBetween(beforeMs, served.guardedMs());
     assertThat(again).isEqualTo(first);
     assertThat(own.get("timestamp").asLong()).isEqualTo(5);
     assertThat(api.get("/events?topic=timed&partition=0&offset=0").ok(200).get("events"))

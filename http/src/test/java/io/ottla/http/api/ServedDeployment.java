@@ -101,6 +101,13 @@ final class ServedDeployment implements AutoCloseable {
     server.showPeerCertificate(() -> until);
   }
 
+  /**
+   * Returns the time that an entry would get now. It may be a millisecond behind the wall clock.
+   */
+  long guardedMs() {
+    return deployment.all().getFirst().clock().millis();
+  }
+
   /** The number of requests under way, including streams. */
   int requestsUnderWay() {
     return server.requestsUnderWay();

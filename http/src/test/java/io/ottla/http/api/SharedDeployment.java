@@ -65,6 +65,10 @@ final class SharedDeployment implements BeforeAllCallback, AfterAllCallback {
     served.showPeerCertificate(until);
   }
 
+  long guardedMs() {
+    return served.guardedMs();
+  }
+
   /** The number of requests under way, including streams. */
   int requestsUnderWay() {
     return served.requestsUnderWay();

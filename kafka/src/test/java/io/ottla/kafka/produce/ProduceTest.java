@@ -220,11 +220,11 @@ class ProduceTest {
                     .filter(led -> led.configs().get(new PartitionId(topic.id(), 0)).stamped())
                     .isPresent());
     long id = newProducer();
-    long beforeMs = System.currentTimeMillis();
+    long beforeMs = topics.cluster().clock().millis();
 
     long timeMs = send(9, topic, of(id, 0, 0, "a", "b")).logAppendTimeMs();
 
-    assertThat(timeMs).isBetween(beforeMs, System.currentTimeMillis());
+    assertThat(timeMs).isBetween(beforeMs, topics.cluster().clock().millis());
     assertThat(send(9, topic, of(id, 0, 0, "a", "b")).logAppendTimeMs()).isEqualTo(timeMs);
     assertThat(batches(topic).getFirst().records())
         .extracting(StoredRecord::timestampMs)

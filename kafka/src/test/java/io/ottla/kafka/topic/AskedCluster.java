@@ -84,6 +84,13 @@ final class AskedCluster implements AutoCloseable {
                     OptionalInt.empty())));
   }
 
+  /**
+   * Returns the time that an entry would get now. It may be a millisecond behind the wall clock.
+   */
+  public long guardedMs() {
+    return cluster().clock().millis();
+  }
+
   private ServingCluster cluster() {
     return value(deployment.cluster(Optional.of(NAME)));
   }

@@ -289,7 +289,7 @@ class SettingsTest {
   @Test
   void allReplicasGiveEventsTheSameTimeOfAppendingWhileTheTopicAsksForIt() {
     createTopic("timed", "message.timestamp.type=LogAppendTime");
-    long beforeMs = System.currentTimeMillis();
+    long beforeMs = cluster.guardedMs();
 
     cluster.append("timed", 0, 2);
     assertThat(values(describe(4, TOPIC, "timed", null)))
@@ -308,7 +308,7 @@ class SettingsTest {
       batch.forEach(record -> times.add(record.timestamp()));
     }
     assertThat(types).containsExactly(TimestampType.LOG_APPEND_TIME, TimestampType.CREATE_TIME);
-    assertThat(times.getFirst()).isBetween(beforeMs, System.currentTimeMillis());
+    assertThat(times.getFirst()).isBetween(beforeMs, cluster.guardedMs());
     assertThat(times).containsExactly(times.getFirst(), times.getFirst(), 1L);
   }
 
