@@ -34,7 +34,7 @@ public final class PeerClient implements AutoCloseable {
   private final Supplier<InetSocketAddress> address;
   private final Optional<PeerTls> tls;
   private final String service;
-  private final Slowness slowness = new Slowness();
+  private final Slowness slowness = new Slowness(1);
   private final Deque<PeerConnection> idle = new ArrayDeque<>();
   private @Nullable Opening opening;
   private volatile boolean closed;
@@ -71,7 +71,7 @@ public final class PeerClient implements AutoCloseable {
 
   /** Returns the time to wait for this node in place of the usual one. */
   public Duration limit(Duration usual) {
-    Duration extra = slowness.ofAtLeast(1, System.nanoTime()).multipliedBy(EXTRA_FACTOR);
+    Duration extra = slowness.at(System.nanoTime()).multipliedBy(EXTRA_FACTOR);
     return usual.plus(extra.compareTo(MOST_EXTRA) < 0 ? extra : MOST_EXTRA);
   }
 

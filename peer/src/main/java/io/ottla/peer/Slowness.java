@@ -2,21 +2,29 @@ package io.ottla.peer;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How long another node has taken for its slow answers of the last twenty seconds. Only answers
- * count: a node that says nothing may be gone, and nobody should wait longer for that. Thread-safe;
- * a quick answer takes no lock.
+ * How slowly another node has answered in the last twenty seconds. Only answers count: a node that
+ * says nothing may be gone, and nobody should wait longer for that. Thread-safe; a quick answer
+ * after a quick one takes no lock.
+ *
+ * <p>Slow answers count once enough of them have come in a row, each to a request that was sent
+ * after the answer before. A process that stood still answers late once, however many requests
+ * waited for it. A slow one answers late again and again.
  */
 public final class Slowness {
   private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
   private static final long COUNTS_NANOS = TimeUnit.SECONDS.toNanos(20);
 
-  /** The slow answers, the slowest first. Replaced under the monitor. */
-  private volatile List<Answer> answers = List.of();
+  private final int inARow;
+
+  /** The last slow answers since a quick one, the oldest first. Replaced under the monitor. */
+  private volatile List<Answer> row = List.of();
+
+  /** The quickest answer of each full row, dated at the row's end. Replaced under the monitor. */
+  private volatile List<Answer> counted = List.of();
 
   private record Answer(long tookNanos, long atNanos) {
     boolean counts(long nowNanos) {
@@ -24,24 +32,41 @@ public final class Slowness {
     }
   }
 
+  /** Begins without answers. So many slow ones in a row, at least 1, will count. */
+  public Slowness(int inARow) {
+    this.inARow = inARow;
+  }
+
   /** Notes an answer to what was begun at the first of these times, by {@link System#nanoTime}. */
   public void answered(long begunNanos, long nowNanos) {
     if (nowNanos - begunNanos >= SLOW_NANOS) {
+      answeredSlowly(begunNanos, nowNanos);
+    } else if (!row.isEmpty()) {
       synchronized (this) {
-        List<Answer> next = new ArrayList<>(answers);
-        next.removeIf(answer -> !answer.counts(nowNanos));
-        next.add(new Answer(nowNanos - begunNanos, nowNanos));
-        next.sort(Comparator.comparingLong(Answer::tookNanos).reversed());
-        answers = next;
+        row = List.of();
       }
     }
   }
 
-  /** Returns the time that at least so many answers have taken; zero if fewer were slow. */
-  public Duration ofAtLeast(int count, long nowNanos) {
-    int left = count;
-    for (Answer answer : answers) {
-      if (answer.counts(nowNanos) && --left == 0) {
+  private synchronized void answeredSlowly(long begunNanos, long nowNanos) {
+    List<Answer> next = new ArrayList<>(row);
+    next.removeIf(answer -> !answer.counts(nowNanos) || answer.atNanos() - begunNanos > 0);
+    next.add(new Answer(nowNanos - begunNanos, nowNanos));
+    if (next.size() == inARow) {
+      long quickestNanos = next.stream().mapToLong(Answer::tookNanos).min().orElseThrow();
+      List<Answer> all = new ArrayList<>(counted);
+      all.removeIf(answer -> answer.tookNanos() <= quickestNanos || !answer.counts(nowNanos));
+      all.add(new Answer(quickestNanos, nowNanos));
+      counted = all;
+      next.removeFirst();
+    }
+    row = next;
+  }
+
+  /** Returns the longest time that all answers of a row have taken; zero if no row was slow. */
+  public Duration at(long nowNanos) {
+    for (Answer answer : counted) { // the slowest is the first
+      if (answer.counts(nowNanos)) {
         return Duration.ofNanos(answer.tookNanos());
       }
     }

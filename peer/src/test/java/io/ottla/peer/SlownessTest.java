@@ -8,26 +8,45 @@ import org.junit.jupiter.api.Test;
 class SlownessTest {
   private static final long SECOND = Duration.ofSeconds(1).toNanos();
 
-  private final Slowness slowness = new Slowness();
+  private final Slowness ofOne = new Slowness(1);
+  private final Slowness ofThree = new Slowness(3);
 
-  @Test
-  void oneLongPauseAmongQuickAnswersIsNotThreeSlowOnes() {
-    slowness.answered(0, 8 * SECOND);
-    for (int i = 0; i < 10; i++) {
-      slowness.answered(8 * SECOND, 8 * SECOND + 1_000);
-    }
-
-    assertThat(slowness.ofAtLeast(1, 9 * SECOND)).hasSeconds(8);
-    assertThat(slowness.ofAtLeast(3, 9 * SECOND)).isZero();
+  private void answered(long begunNanos, long nowNanos) {
+    ofOne.answered(begunNanos, nowNanos);
+    ofThree.answered(begunNanos, nowNanos);
   }
 
   @Test
-  void slowAnswersCountForTwentySeconds() {
-    slowness.answered(0, 2 * SECOND);
-    slowness.answered(2 * SECOND, 3 * SECOND);
-    slowness.answered(3 * SECOND, 6 * SECOND);
+  void requestsThatWaitedForOnePauseAreOneSlowAnswer() {
+    for (int i = 0; i < 6; i++) {
+      answered(i * SECOND, 8 * SECOND + i);
+    }
 
-    assertThat(slowness.ofAtLeast(3, 21 * SECOND)).hasSeconds(1);
-    assertThat(slowness.ofAtLeast(3, 22 * SECOND)).isZero();
+    assertThat(ofOne.at(9 * SECOND)).hasSeconds(8);
+    assertThat(ofThree.at(9 * SECOND)).isZero();
+  }
+
+  @Test
+  void pausesWithQuickAnswersBetweenThemAreNoRow() {
+    for (long begun = 0; begun < 15 * SECOND; begun += 3 * SECOND) {
+      answered(begun, begun + 2 * SECOND);
+      answered(begun + 2 * SECOND, begun + 2 * SECOND + 1_000);
+    }
+
+    assertThat(ofOne.at(15 * SECOND)).hasSeconds(2);
+    assertThat(ofThree.at(15 * SECOND)).isZero();
+  }
+
+  @Test
+  void aRowCountsWithItsQuickestAnswerForTwentySeconds() {
+    answered(0, 4 * SECOND);
+    answered(4 * SECOND, 6 * SECOND);
+    answered(6 * SECOND, 9 * SECOND);
+    answered(9 * SECOND, 10 * SECOND);
+    answered(10 * SECOND, 10 * SECOND + 1_000);
+
+    assertThat(ofThree.at(28 * SECOND)).hasSeconds(2);
+    assertThat(ofThree.at(29 * SECOND)).hasSeconds(1);
+    assertThat(ofThree.at(30 * SECOND)).isZero();
   }
 }

@@ -15,6 +15,8 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -49,7 +51,7 @@ public final class RemoteLink implements BrokerLink, TransportEnd, AutoCloseable
   /** A leader sends heartbeats more often than that, so what is idle for longer has no leader. */
   private static final long ABANDONED_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  /** So many answers must be slow. A process that stood still once gives one such answer. */
+  /** So many answers in a row must be slow, so that a process that stood still is not slow. */
   private static final int SLOW_ANSWERS = 3;
 
   private final ClusterNetwork network;
@@ -59,10 +61,17 @@ public final class RemoteLink implements BrokerLink, TransportEnd, AutoCloseable
   private final Duration replyLimit;
   private final LeaderLoss loss;
   private final Set<RemoteReplica> replicas = ConcurrentHashMap.newKeySet();
-  private final Slowness slowness = new Slowness();
+  private final Slowness reports = new Slowness(SLOW_ANSWERS);
+
+  /** Votes wait for the other broker's disk, so they may be slow between quick reports. */
+  private final Slowness votes = new Slowness(SLOW_ANSWERS);
+
   private volatile Heard heard = new Heard(BrokerReport.NONE, System.nanoTime());
   private volatile long failedNanos = System.nanoTime() - PAUSE_NANOS;
   private volatile boolean closed;
+
+  /** The time at which the last quick report came. */
+  private volatile long awakeNanos = System.nanoTime();
 
   private record Heard(BrokerReport report, long holdsUntilNanos) {}
 
@@ -114,8 +123,12 @@ public final class RemoteLink implements BrokerLink, TransportEnd, AutoCloseable
   private boolean hasReported() {
     try {
       long begunNanos = System.nanoTime();
-      Frame answer = timed(Call.REPORT.frame(new byte[0]));
+      Frame answer = client.call(Call.REPORT.frame(new byte[0]), CALL_LIMIT);
       long now = System.nanoTime();
+      reports.answered(begunNanos, now);
+      if (now - begunNanos < ASK_EVERY_NANOS) {
+        awakeNanos = now;
+      }
       long untilNanos = now + REPORT_HOLDS_NANOS + 2 * (now - begunNanos);
       heard = new Heard(BrokerReport.parse(bytes(answer)), untilNanos);
       loss.answered();
@@ -126,14 +139,6 @@ public final class RemoteLink implements BrokerLink, TransportEnd, AutoCloseable
       LOG.debug("no report: broker={}", brokerId, e);
     }
     return false;
-  }
-
-  /** Makes a call whose time tells how long an election has to wait for this broker. */
-  private Frame timed(Frame request) throws IOException {
-    long begunNanos = System.nanoTime();
-    Frame answer = client.call(request, CALL_LIMIT);
-    slowness.answered(begunNanos, System.nanoTime());
-    return answer;
   }
 
   private static byte[] bytes(Frame answer) {
@@ -166,7 +171,8 @@ public final class RemoteLink implements BrokerLink, TransportEnd, AutoCloseable
 
   @Override
   public Duration answerTime() {
-    return slowness.ofAtLeast(SLOW_ANSWERS, System.nanoTime());
+    long now = System.nanoTime();
+    return Collections.max(List.of(reports.at(now), votes.at(now)));
   }
 
   @Override
@@ -197,7 +203,13 @@ public final class RemoteLink implements BrokerLink, TransportEnd, AutoCloseable
 
   @Override
   public RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException {
-    return RequestVoteReplyProto.parseFrom(timed(Call.VOTE.frame(request)).body());
+    long begunNanos = System.nanoTime();
+    Frame answer = client.call(Call.VOTE.frame(request), CALL_LIMIT);
+    if (!request.getPreVote()) {
+      // Only the wait beside quick reports counts. The rest may be a process that stood still.
+      votes.answered(begunNanos, begunNanos + Math.max(0, awakeNanos - begunNanos));
+    }
+    return RequestVoteReplyProto.parseFrom(answer.body());
   }
 
   @Override
