@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -72,7 +73,20 @@ class AppendBatchesTest {
     }
   }
 
-  private AppendOutcome append(TestDeployment deployment, int epoch, int sequence, String... values)
+  /** Sends as Kafka's producers do: again while the lead moves, as it does after a start. */
+  private AppendOutcome append(
+      TestDeployment deployment, int epoch, int sequence, String... values) {
+    return Awaitility.await()
+        .atMost(Duration.ofSeconds(60))
+        .until(
+            () -> appendOnce(deployment, epoch, sequence, values),
+            outcome ->
+                !(outcome instanceof NotAppended(Reason reason, var _)
+                    && (reason == Reason.NO_LEADER || reason == Reason.TERM_CHANGED)));
+  }
+
+  private AppendOutcome appendOnce(
+      TestDeployment deployment, int epoch, int sequence, String... values)
       throws InterruptedException {
     Cluster cluster = deployment.deployment().all().getFirst();
     AppendBatches use = new AppendBatches(deployment.deployment(), counts);
@@ -80,7 +94,6 @@ class AppendBatchesTest {
     ByteBuffer bytes = KafkaBatches.batch(77, epoch, sequence, values);
     BatchVerdict.Sound sound = (BatchVerdict.Sound) use.check(topic, bytes, true);
     long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    TestDeployment.awaitLeader(cluster.dataGroup(topic.groupOfPartition().getFirst()));
     return use.begin(cluster, List.of(new Batch(topic, 0, bytes, sound)), deadlineNanos)
         .await()
         .getFirst();
