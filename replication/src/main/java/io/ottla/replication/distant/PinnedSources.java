@@ -14,6 +14,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,6 +38,7 @@ final class PinnedSources {
   private static final long BYTES_PER_SECOND = 64 * 1024 * 1024;
 
   private final Duration lease;
+  private final LongSupplier nanos;
   private final Executor later;
   private final Pace pace = new Pace(BYTES_PER_SECOND);
   private final AtomicLong lastId = new AtomicLong();
@@ -47,9 +49,10 @@ final class PinnedSources {
     final ReplicaSource source;
     final byte[] checkpoint;
     final AtomicBoolean inUse = new AtomicBoolean();
-    volatile long usedNanos = System.nanoTime();
+    volatile long usedNanos;
 
-    Pinned(ReplicaSource source) throws IOException {
+    Pinned(ReplicaSource source, long nowNanos) throws IOException {
+      this.usedNanos = nowNanos;
       this.source = source;
       this.checkpoint = source.checkpoint().toBytes();
     }
@@ -59,11 +62,12 @@ final class PinnedSources {
   record Lease(long id, int checkpointBytes) {}
 
   PinnedSources() {
-    this(LEASE);
+    this(LEASE, System::nanoTime);
   }
 
-  PinnedSources(Duration lease) {
+  PinnedSources(Duration lease, LongSupplier nanos) {
     this.lease = lease;
+    this.nanos = nanos;
     this.later =
         CompletableFuture.delayedExecutor(
             lease.toNanos(), TimeUnit.NANOSECONDS, Thread::startVirtualThread);
@@ -73,7 +77,7 @@ final class PinnedSources {
   Lease add(ReplicaSource source) throws IOException {
     Pinned added;
     try {
-      added = new Pinned(source);
+      added = new Pinned(source, nanos.getAsLong());
     } catch (IOException | RuntimeException e) {
       source.close();
       throw e;
@@ -89,7 +93,7 @@ final class PinnedSources {
     if (found == null) {
       return;
     }
-    if (System.nanoTime() - found.usedNanos < lease.toNanos() || found.inUse.get()) {
+    if (nanos.getAsLong() - found.usedNanos < lease.toNanos() || found.inUse.get()) {
       later.execute(() -> releaseIfForgotten(id));
     } else {
       LOG.info("nobody copies a checkpoint any more, released: at={}", place(found));
@@ -128,7 +132,7 @@ final class PinnedSources {
       return Optional.empty();
     }
     try {
-      found.usedNanos = System.nanoTime();
+      found.usedNanos = nanos.getAsLong();
       ByteBuffer piece = ByteBuffer.allocate(Math.clamp(mostBytes, 0, PIECE_BYTES));
       read(found, number, positionBytes, piece);
       return Optional.of(piece.flip());

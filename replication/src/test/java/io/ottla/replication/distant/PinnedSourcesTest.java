@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
@@ -78,14 +79,20 @@ class PinnedSourcesTest {
 
   @Test
   void aSourceThatNobodyReadsIsReleased() throws Exception {
-    PinnedSources sources = new PinnedSources(Duration.ofMillis(300));
-    Lease lease = sources.add(new Source());
+    Duration time = Duration.ofMillis(20);
+    AtomicLong nanos = new AtomicLong();
+    PinnedSources sources = new PinnedSources(time, nanos::get);
+    Lease read = sources.add(new Source());
+    sources.add(new Source());
 
-    Awaitility.await()
-        .during(Duration.ofMillis(900))
-        .until(() -> sources.read(lease.id(), 0, 0, 5).orElseThrow().remaining() == 5);
+    nanos.addAndGet(time.toNanos() - 1);
+    assertThat(sources.read(read.id(), 0, 0, 5)).isPresent();
+    nanos.addAndGet(time.toNanos() - 1);
 
-    Awaitility.await().until(() -> closed.get() == 1);
+    Awaitility.await().during(time.multipliedBy(5)).until(() -> closed.get() == 1);
+    assertThat(sources.read(read.id(), 0, 0, 5)).isPresent();
+    nanos.addAndGet(time.toNanos());
+    Awaitility.await().until(() -> closed.get() == 2);
     assertThat(sources.count()).isZero();
   }
 }
