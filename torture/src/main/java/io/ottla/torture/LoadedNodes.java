@@ -113,8 +113,13 @@ final class LoadedNodes implements AutoCloseable {
     return probes;
   }
 
-  /** Waits until all nodes are ready. A node that is not ready in time is a finding. */
-  void awaitReady() throws InterruptedException {
+  /**
+   * Waits until all nodes are ready. A node that is not ready in time is a finding.
+   *
+   * @throws IOException if it does not become ready later, either. The next fault might take the
+   *     majority then, which no deployment survives
+   */
+  void awaitReady() throws IOException, InterruptedException {
     for (AttackedNode node : nodes) {
       String obstacle = obstacle(node, READY_WITHIN);
       if (!obstacle.isEmpty()) {
@@ -122,6 +127,9 @@ final class LoadedNodes implements AutoCloseable {
             .add(
                 Anomaly.NOT_HEALED,
                 "node " + node.id() + " was not ready in time, and says " + obstacle);
+        if (!obstacle(node, START_WITHIN).isEmpty()) {
+          throw new IOException("the attack ends, as node " + node.id() + " stays unready");
+        }
       }
     }
   }
@@ -147,9 +155,14 @@ final class LoadedNodes implements AutoCloseable {
     return last;
   }
 
-  /** Returns the number of the leading node. Waits until a node knows it. */
-  int leading() throws InterruptedException {
-    while (true) {
+  /**
+   * Returns the number of the leading node. Waits until a node knows it.
+   *
+   * @throws IOException if none knows it in time
+   */
+  int leading() throws IOException, InterruptedException {
+    long deadline = System.nanoTime() + START_WITHIN.toNanos();
+    while (System.nanoTime() - deadline < 0) {
       for (AttackedNode node : nodes) {
         try (Api api = new Api(node.url(), Duration.ofSeconds(2))) {
           for (JsonNode each : api.get("/node").body().path("nodes")) {
@@ -163,6 +176,7 @@ final class LoadedNodes implements AutoCloseable {
       }
       LockSupport.parkNanos(POLL_NANOS);
     }
+    throw new IOException("the attack ends, as no node leads");
   }
 
   /** Waits until another event is acked. It is a finding if that takes too long. */

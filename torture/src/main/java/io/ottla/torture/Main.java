@@ -1,6 +1,7 @@
 package io.ottla.torture;
 
 import io.ottla.torture.damage.DamageAttack;
+import io.ottla.torture.history.Anomaly;
 import io.ottla.torture.run.Run;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -131,7 +132,7 @@ public final class Main implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
+  public Integer call() throws InterruptedException {
     if (brokers < 1 || brokers > 9 || (fault == Fault.damage && brokers != 3)) {
       throw new ParameterException(
           command.commandLine(), "--brokers must be 1 to 9, and 3 for --faults damage");
@@ -139,6 +140,20 @@ public final class Main implements Callable<Integer> {
     long chosen = seed == null ? System.nanoTime() : seed;
     Run.say("seed %d", chosen);
     Run run = Run.of(chosen, directory, keep).with(brokers);
+    try {
+      if (!attack(run)) {
+        Run.say("this attack cannot be made here: see docs/torture.md");
+        return NOT_POSSIBLE;
+      }
+    } catch (IOException e) {
+      e.printStackTrace(command.commandLine().getErr());
+      run.findings().add(Anomaly.NOT_DONE, e.toString());
+    }
+    return verdict(run);
+  }
+
+  /** Makes the attack. Returns false if this machine cannot. */
+  private boolean attack(Run run) throws IOException, InterruptedException {
     boolean possible = true;
     switch (fault) {
       case kill ->
@@ -154,11 +169,7 @@ public final class Main implements Callable<Integer> {
       case nodes -> possible = new NodesAttack(run, Duration.ofMinutes(minutes)).attack();
       case idle -> new IdleAttack(run, IDLE).attack();
     }
-    if (!possible) {
-      Run.say("this attack cannot be made here: see docs/torture.md");
-      return NOT_POSSIBLE;
-    }
-    return verdict(run);
+    return possible;
   }
 
   private static int verdict(Run run) {
