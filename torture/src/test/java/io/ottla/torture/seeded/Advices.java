@@ -182,8 +182,7 @@ final class Advices {
 
   static final class Stale {
     @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class)
-    static boolean enter(
-        @Advice.This(typing = Typing.DYNAMIC) Object log, @Advice.Argument(0) long offset) {
+    static boolean enter(@Advice.FieldValue("log") Object log, @Advice.Argument(0) long offset) {
       return Mutations.stale(log, offset);
     }
 

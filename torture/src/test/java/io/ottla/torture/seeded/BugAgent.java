@@ -56,7 +56,7 @@ public final class BugAgent {
         put(in, BATCH + "RecordBatch", named("verifyChecksum"), Advices.Skip.class);
       }
       case STALE_READ ->
-          put(in, LOG + "PartitionLog", named("read").and(takesArguments(2)), Advices.Stale.class);
+          put(in, LOG + "LogReader", named("read").and(takesArguments(3)), Advices.Stale.class);
       case APPENDED_TOLD_AS_NOT_APPENDED ->
           put(in, APPEND + "PendingAppend", named("applied"), Advices.NotAppended.class);
       case FAILURE_TOLD_AS_APPENDED ->
