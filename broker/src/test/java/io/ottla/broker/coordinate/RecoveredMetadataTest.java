@@ -306,7 +306,7 @@ class RecoveredMetadataTest {
 
   private Consuming open() throws IOException {
     Consuming it = Consuming.over(TestDeployment.openWithoutCheckpoints(data));
-    it.deployment.awaitReady();
+    it.deployment.awaitSpreadLeaders();
     return it;
   }
 

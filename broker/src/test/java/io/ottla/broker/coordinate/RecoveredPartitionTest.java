@@ -70,7 +70,7 @@ class RecoveredPartitionTest {
     }
 
     try (Consuming it = Consuming.over(TestDeployment.openWithoutCheckpoints(data))) {
-      it.deployment.awaitReady();
+      it.deployment.awaitSpreadLeaders();
       PollResult first = next(it, Poll.as(early));
       assertThat(first.records()).isEmpty();
       assertThat(first.skipped()).containsExactly(LOST);
@@ -98,10 +98,7 @@ class RecoveredPartitionTest {
     }
   }
 
-  /**
-   * Polls until there is something to answer. A poll may end before, since leaderships return to
-   * their preferred brokers after a start.
-   */
+  /** Polls until there is something to answer. */
   private static PollResult next(Consuming it, Poll poll) {
     return await()
         .atMost(Duration.ofSeconds(30))

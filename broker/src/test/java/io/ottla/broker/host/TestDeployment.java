@@ -1,5 +1,7 @@
 package io.ottla.broker.host;
 
+import static org.assertj.core.api.Assertions.assertThatCode;
+
 import io.ottla.broker.administer.ClusterDescription;
 import io.ottla.broker.administer.CreateCluster;
 import io.ottla.broker.administer.CreateTopic;
@@ -112,6 +114,17 @@ public final class TestDeployment implements AutoCloseable {
     Awaitility.await()
         .atMost(Duration.ofSeconds(20))
         .until(() -> readiness.reasonsNotReady().isEmpty());
+  }
+
+  /**
+   * Waits for what a server waits for before it says that it is ready. After a start, leaderships
+   * return to their preferred brokers, and each move ends a coordinator with its positions.
+   */
+  public void awaitSpreadLeaders() {
+    awaitReady();
+    assertThatCode(() -> new Readiness(deployment).awaitSpreadLeaders(Duration.ofSeconds(20)))
+        .doesNotThrowAnyException();
+    awaitReady();
   }
 
   /** The leader's reader of a group, whose leadership may be on its way back at this instant. */
