@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.awaitility.Awaitility;
@@ -199,25 +200,43 @@ class FailoverTest {
     }
   }
 
+  /** Neither a time-out nor the broker's absence can bring this leader: it comes before both. */
   @Test
   void aCleanStopHandsLeadershipOver() throws Exception {
-    try (TestCluster cluster = cluster(1, ReplicationSettings.production())) {
+    try (TestCluster cluster = cluster(1, TestCluster.patient(Duration.ofSeconds(60)))) {
       cluster.submitUntilApplied(1, "before");
       int leader = cluster.awaitPreferredLeader(1).brokerId();
-      long startedAt = System.nanoTime();
-      Thread stop = Thread.startVirtualThread(() -> cluster.stop(leader));
-      Awaitility.await()
-          .pollInterval(Duration.ofMillis(2))
-          .until(
-              () -> cluster.network.group(1).leadership(),
-              now -> now.isPresent() && now.get().brokerId() != leader);
+      CountDownLatch mayLeave = new CountDownLatch(1);
+      Thread stop = stopSlowly(cluster, leader, mayLeave);
+      awaitOtherLeader(cluster, leader);
 
       cluster.submitUntilApplied(1, "after");
 
-      long pauseMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startedAt);
+      assertThat(cluster.network.broker(leader)).as("the broker that stops").isPresent();
+      mayLeave.countDown();
       stop.join();
-      assertThat(pauseMs).isLessThan(500);
     }
+  }
+
+  /** Begins to stop the leader. Its last checkpoint waits for an apply, so it stays a member. */
+  private static Thread stopSlowly(TestCluster cluster, int leader, CountDownLatch mayLeave) {
+    AtomicBoolean applies = new AtomicBoolean();
+    cluster.state(leader, 1).beforeApply =
+        () -> {
+          applies.set(true);
+          assertThatCode(() -> mayLeave.await(20, TimeUnit.SECONDS)).doesNotThrowAnyException();
+        };
+    var _ = cluster.network.group(1).submit(cluster.awaitLeader(1).term(), bytes("slow"));
+    Awaitility.await().untilTrue(applies);
+    return Thread.startVirtualThread(() -> cluster.stop(leader));
+  }
+
+  private static Leadership awaitOtherLeader(TestCluster cluster, int former) {
+    return Awaitility.await()
+        .until(
+            () -> cluster.network.group(1).leadership(),
+            now -> now.filter(leader -> leader.brokerId() != former).isPresent())
+        .orElseThrow();
   }
 
   @Test
@@ -226,19 +245,8 @@ class FailoverTest {
       cluster.submitUntilApplied(1, "before");
       Awaitility.await().until(() -> cluster.awaitLeader(1).brokerId() == 1);
       CountDownLatch handedOver = new CountDownLatch(1);
-      // Its last checkpoint waits for this apply: so it stays in the network for a while.
-      cluster.state(1, 1).beforeApply =
-          () ->
-              assertThatCode(() -> handedOver.await(20, TimeUnit.SECONDS))
-                  .doesNotThrowAnyException();
-      var _ = cluster.network.group(1).submit(cluster.awaitLeader(1).term(), bytes("slow"));
-      Thread stop = Thread.startVirtualThread(() -> cluster.stop(1));
-      Leadership next =
-          Awaitility.await()
-              .until(
-                  () -> cluster.network.group(1).leadership(),
-                  now -> now.filter(leader -> leader.brokerId() != 1).isPresent())
-              .orElseThrow();
+      Thread stop = stopSlowly(cluster, 1, handedOver);
+      Leadership next = awaitOtherLeader(cluster, 1);
 
       Awaitility.await()
           .during(Duration.ofMillis(800))
