@@ -72,7 +72,8 @@ class BigGroupIT {
     Awaitility.await()
         .atMost(COMING_AND_GOING.plus(Duration.ofSeconds(60)))
         .pollInterval(Duration.ofMillis(20))
-        .until(() -> members.size() == MEMBERS);
+        .until(() -> members.size() == MEMBERS || !unexpected.isEmpty());
+    assertThat(unexpected).as("answers, seed %d", seed).isEmpty();
     long changedNanos = lastChangeNanos.get();
     Awaitility.await()
         .atMost(Duration.ofSeconds(60))
