@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -62,18 +63,18 @@ class LostElectionTest {
 
   /** Directories where the votes' temporary files belong. */
   private List<Path> obstructVotes() throws IOException {
-    try (Stream<Path> files = Files.walk(data)) {
-      List<Path> obstacles =
-          files
-              .filter(file -> file.endsWith("raft-meta"))
-              .map(file -> file.resolveSibling("raft-meta.tmp"))
-              .toList();
-      for (Path obstacle : obstacles) {
-        Files.createDirectory(obstacle);
+    List<Path> obstacles = new ArrayList<>();
+    for (int broker = 1; broker <= 3; broker++) {
+      try (Stream<Path> groups = Files.list(data.resolve("c1/broker-" + broker + "/raft"))) {
+        for (Path group : groups.toList()) {
+          if (Files.exists(group.resolve("current/raft-meta"))) {
+            obstacles.add(Files.createDirectory(group.resolve("current/raft-meta.tmp")));
+          }
+        }
       }
-      assertThat(obstacles).hasSize(12);
-      return obstacles;
     }
+    assertThat(obstacles).hasSize(12);
+    return obstacles;
   }
 
   /** To the partition whose group broker 1 leads. */

@@ -21,8 +21,10 @@ class RemoteTourIT {
 
   @Test
   void everyCommandWorksAndTheServerKeepsNoToken() throws IOException, InterruptedException {
-    try (SecuredServer server =
-            SecuredServer.start(directory, "--log-level", "debug", "--log-access", "log");
+    String wrong = "ottla_a-token-that-nobody-made";
+    SecuredServer server =
+        SecuredServer.start(directory, "--log-level", "debug", "--log-access", "log");
+    try (server;
         ShellSession shell = server.shell()) {
       // Some commands look into the files of the server.
       Path data = directory.resolve("client/ottla-data");
@@ -33,16 +35,15 @@ class RemoteTourIT {
         }
       }
       Files.delete(data);
-      String wrong = "ottla_a-token-that-nobody-made";
       String curl = "curl -q -sS --cacert " + server.authority() + " " + server.url() + "/topic";
       assertThat(shell.run(curl + " -u me:" + server.token()).printed()).contains("liked");
       assertThat(shell.run(curl + " -u me:" + wrong).printed()).contains("unauthenticated");
-
-      assertThat(Files.size(server.log())).isPositive();
-      assertThat(
-              server.filesWith(List.of(server.token(), basic(server.token()), wrong, basic(wrong))))
-          .isEmpty();
     }
+
+    assertThat(server.filesWith(List.of("Ottla is ready"))).contains(server.log());
+    assertThat(
+            server.filesWith(List.of(server.token(), basic(server.token()), wrong, basic(wrong))))
+        .isEmpty();
   }
 
   /** Returns a token as {@code curl -u} sends it. */

@@ -163,24 +163,21 @@ final class SecuredServer implements AutoCloseable {
             "OTTLA_CACERT", authority().toString()));
   }
 
-  /** Returns the server's files that contain one of these texts. */
+  /**
+   * Returns the server's files that contain one of these texts. The server must be closed: while it
+   * runs, it renames files, and a search would miss them.
+   */
   List<Path> filesWith(List<String> texts) throws IOException {
+    List<Path> found = new ArrayList<>();
     try (Stream<Path> files = Files.walk(directory.resolve("server"))) {
-      return files
-          .filter(Files::isRegularFile)
-          .filter(file -> !Files.isSymbolicLink(file))
-          .filter(file -> contains(file, texts))
-          .toList();
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        String bytes = Files.readString(file, StandardCharsets.ISO_8859_1);
+        if (texts.stream().anyMatch(bytes::contains)) {
+          found.add(file);
+        }
+      }
     }
-  }
-
-  private static boolean contains(Path file, List<String> texts) {
-    try {
-      String bytes = Files.readString(file, StandardCharsets.ISO_8859_1);
-      return texts.stream().anyMatch(bytes::contains);
-    } catch (IOException e) {
-      return false; // deleted meanwhile
-    }
+    return found;
   }
 
   @Override
