@@ -8,6 +8,7 @@ import io.ottla.replication.distant.Machines.Machine;
 import io.ottla.replication.group.ReplicationGroup.Leadership;
 import io.ottla.replication.group.ReplicationGroup.Outcome;
 import io.ottla.replication.group.ReplicationSettings;
+import io.ottla.replication.network.FirstElection;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,7 +27,23 @@ class RemoteLinkTest {
 
   /** Starts machines that keep their leader, however busy this machine is. */
   private Machines startPatient(Duration electionTimeout) throws IOException {
-    return new Machines(directory, TestCluster.patient(electionTimeout), REPLY_LIMIT);
+    return start(TestCluster.patient(electionTimeout));
+  }
+
+  /** Waits until no follower lacks an entry. A candidate takes no vote from an empty journal. */
+  private Machines start(ReplicationSettings settings) throws IOException {
+    Machines machines = new Machines(directory, settings, REPLY_LIMIT);
+    FirstElection.await(
+        Machines.GROUP, Machines.ALL.stream().map(id -> machines.machine(id).network).toList());
+    Machine leader = machines.awaitPreferredLeader();
+    for (int id : Machines.ALL) {
+      Awaitility.await().until(() -> appliedBy(machines.machine(id)) == appliedBy(leader));
+    }
+    return machines;
+  }
+
+  private static long appliedBy(Machine machine) {
+    return machine.broker.status(Machines.GROUP).appliedIndex();
   }
 
   /** Appends under whoever leads. An entry that was refused is certainly not appended. */
@@ -141,7 +158,7 @@ class RemoteLinkTest {
   void aFollowerThatStandsStillWhileItsLeaderGoesOnIsStalledAndSaysWhy() throws Exception {
     Duration patient = Duration.ofMinutes(1);
     ReplicationSettings settings = TestCluster.withTimes(patient, patient, Duration.ofSeconds(3));
-    try (Machines machines = new Machines(directory, settings, REPLY_LIMIT)) {
+    try (Machines machines = start(settings)) {
       machines.awaitPreferredLeader();
       machines.awaitAgreement();
       RaftBroker third = machines.machine(3).broker;

@@ -35,6 +35,13 @@ class FailoverTest {
     return new TestCluster(directory, 3, groups, settings).startAll();
   }
 
+  /** No election time-out ends while a test runs. */
+  private TestCluster clusterWithoutTimeOuts() throws Exception {
+    TestCluster cluster = cluster(1, TestCluster.patient(Duration.ofSeconds(60)));
+    FirstElection.await(1, List.of(cluster.network));
+    return cluster;
+  }
+
   private static ByteBuffer bytes(String payload) {
     return ByteBuffer.wrap(payload.getBytes(StandardCharsets.UTF_8));
   }
@@ -63,7 +70,7 @@ class FailoverTest {
 
   @Test
   void aCrashedLeadersGroupWaitsForNoTimeOut() throws Exception {
-    try (TestCluster cluster = cluster(1, TestCluster.patient(Duration.ofSeconds(60)))) {
+    try (TestCluster cluster = clusterWithoutTimeOuts()) {
       cluster.submitUntilApplied(1, "before");
       int leader = cluster.awaitPreferredLeader(1).brokerId();
 
@@ -203,7 +210,7 @@ class FailoverTest {
   /** Neither a time-out nor the broker's absence can bring this leader: it comes before both. */
   @Test
   void aCleanStopHandsLeadershipOver() throws Exception {
-    try (TestCluster cluster = cluster(1, TestCluster.patient(Duration.ofSeconds(60)))) {
+    try (TestCluster cluster = clusterWithoutTimeOuts()) {
       cluster.submitUntilApplied(1, "before");
       int leader = cluster.awaitPreferredLeader(1).brokerId();
       CountDownLatch mayLeave = new CountDownLatch(1);
