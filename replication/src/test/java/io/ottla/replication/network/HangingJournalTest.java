@@ -23,8 +23,15 @@ import org.apache.ratis.util.TimeDuration;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
-/** The disk of one broker hangs while clients go on: its journal's queue fills, in its lock. */
+/**
+ * The disk of one broker hangs while clients go on: its journal's queue fills, in its lock.
+ *
+ * <p>These tests run alone. A full queue makes the collector stop this JVM for longer than an
+ * election time-out, which would depose the leaders of other tests.
+ */
+@Isolated
 class HangingJournalTest {
   private static final Duration SOON = Duration.ofSeconds(30);
 
