@@ -168,9 +168,12 @@ class FailingRoundsTest {
     for (Thread caller : callers) {
       caller.join();
     }
+    // A round of theirs may still come. It is answered before the one of this later share.
+    AppendOutcome last = accumulator.append(share(List.of(event()), SOON)).await();
     over.set(true);
     answering.join();
 
+    assertThat(last).isInstanceOf(Appended.class);
     assertGoesOn();
   }
 
