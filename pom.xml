@@ -81,8 +81,8 @@
     <google-java-format.version>1.35.0</google-java-format.version>
     <!-- Flags that every JVM running Ottla needs; `./ottla` passes the same. -->
     <jvm.flags>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</jvm.flags>
-    <!-- Tests' JVMs live for a minute: the quick compiler leaves the processors to the tests. -->
-    <test.jvm.flags>${jvm.flags} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx768m</test.jvm.flags>
+    <!-- Tests' JVMs live for a minute: the quick compiler leaves the processors to the tests. Loading classes causes no full collection. -->
+    <test.jvm.flags>${jvm.flags} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx768m -XX:MetaspaceSize=128m</test.jvm.flags>
     <!-- Only `mvn verify -Pfull` runs these, as together they take as long as all the others. `-Dtest` and `-Dit.test` run whatever they name. -->
     <slow.tests>
       **/BugPatternsTest.java, **/RecoveryModelTest.java, **/GroupRecoveryTest.java, **/LostDirectoriesTest.java, **/PowerCutTest.java,
@@ -368,6 +368,13 @@
       <properties>
         <skipTests>true</skipTests>
       </properties>
+    </profile>
+    <profile>
+      <!-- `.ci/run` builds once: `mvn verify`, with the packages and with Error Prone (see `conventions`). -->
+      <id>ci</id>
+      <modules>
+        <module>distribution</module>
+      </modules>
     </profile>
     <profile>
       <!-- `.ci/console` tries the console in a browser. The driver of the browser is 200 MB, so no other build has it. -->
