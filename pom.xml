@@ -79,6 +79,8 @@
     <jspecify.version>1.0.1</jspecify.version>
     <checkstyle.version>12.3.1</checkstyle.version>
     <google-java-format.version>1.35.0</google-java-format.version>
+    <!-- The toolchain's Java; see also the profile `own-jdk`. -->
+    <java.command>java</java.command>
     <!-- Flags that every JVM running Ottla needs; `./ottla` passes the same. -->
     <jvm.flags>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</jvm.flags>
     <!-- Tests' JVMs live for a minute: the quick compiler leaves the processors to the tests. Loading classes causes no full collection. -->
@@ -203,13 +205,12 @@
           <artifactId>maven-compiler-plugin</artifactId>
           <version>3.14.1</version>
           <configuration>
-            <fork>true</fork>
             <showWarnings>true</showWarnings>
             <parameters>true</parameters>
             <compilerArgs>
               <arg>-Xlint:all,-processing,-classfile,-exports,-requires-automatic</arg>
               <arg>-Werror</arg>
-              <!-- Many short compilations: the quick compiler and the simple collector cost least. -->
+              <!-- A Maven on an older Java starts a javac for each compilation. The quick compiler and the simple collector cost least there. -->
               <arg>-J-XX:TieredStopAtLevel=1</arg>
               <arg>-J-XX:+UseSerialGC</arg>
               <!-- The first compiler leaves its loaded classes to the next ones. -->
@@ -353,6 +354,14 @@
 
   <profiles>
     <profile>
+      <!-- A Maven that runs on Java 25 selects no toolchain. The `java` on the PATH may still be an older one. -->
+      <id>own-jdk</id>
+      <activation><jdk>[25,26)</jdk></activation>
+      <properties>
+        <java.command>${java.home}/bin/java</java.command>
+      </properties>
+    </profile>
+    <profile>
       <!-- `mvn verify -Pfull` runs every test. -->
       <id>full</id>
       <properties>
@@ -429,7 +438,7 @@
                 <phase>initialize</phase>
                 <goals><goal>exec</goal></goals>
                 <configuration>
-                  <executable>java</executable>
+                  <executable>${java.command}</executable>
                   <arguments>
                     <argument>-cp</argument>
                     <argument>${project.build.directory}/google-java-format-all-deps.jar</argument>

@@ -13,10 +13,6 @@
   <name>Ottla conventions</name>
   <description>CONTRIBUTING's rules about the tree, as tests.</description>
 
-  <properties>
-    <compiler.flags>-XX:TieredStopAtLevel=1</compiler.flags>
-  </properties>
-
   <dependencies>
     <!-- Whatever any module's sources need to be compiled, but the modules: so this is built beside the first of them. -->
     <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-server</artifactId><scope>test</scope></dependency>
@@ -105,8 +101,10 @@
             --add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED
             --add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED
             --add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED
-            ${jvm.flags} ${compiler.flags} -XX:+UseSerialGC -Xmx1536m -Xmn900m -XX:MetaspaceSize=128m
+            ${jvm.flags} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx1536m -Xmn900m -XX:MetaspaceSize=128m
           </argLine>
+          <!-- No code of Ottla's runs here. The compiler's and the checkers' own assertions only cost time. -->
+          <enableAssertions>false</enableAssertions>
           <systemPropertyVariables>
             <ottla.root>${project.basedir}/..</ottla.root>
           </systemPropertyVariables>
@@ -117,11 +115,10 @@
 
   <profiles>
     <profile>
-      <!-- Error Prone runs beside the other modules' tests. It runs for minutes, so the optimising compiler pays. -->
+      <!-- Error Prone runs beside the other modules' tests. -->
       <id>ci</id>
       <properties>
         <slow.tests>none</slow.tests>
-        <compiler.flags>-XX:TieredStopAtLevel=4</compiler.flags>
       </properties>
     </profile>
   </profiles>

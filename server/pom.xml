@@ -76,7 +76,7 @@
             <phase>package</phase>
             <goals><goal>exec</goal></goals>
             <configuration>
-              <executable>java</executable>
+              <executable>${java.command}</executable>
               <!-- The training ends itself after two minutes; this is for a Java that hangs while it writes the cache. -->
               <timeout>600000</timeout>
               <successCodes>
