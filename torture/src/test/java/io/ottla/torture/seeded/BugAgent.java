@@ -25,7 +25,7 @@ public final class BugAgent {
   private static final String APPEND = "io.ottla.broker.append.";
   private static final String GROUPS = "io.ottla.groups.";
   private static final String REPLICATION = "io.ottla.replication.";
-  private static final int CUT_BYTES = 3_000;
+  private static final int SHORT_JOURNAL_BYTES = 12_000;
 
   private BugAgent() {}
 
@@ -146,10 +146,11 @@ public final class BugAgent {
     }
   }
 
-  /** As if nobody compared what a replica has with what was acked. */
+  /** As if nobody compared what a replica has with what was acked, and no checkpoint saved it. */
   private static void believeWhatIsLeft(Instrumentation in) {
     put(in, REPLICATION + "ReplicaJudge", named("lossByNotes"), Advices.NothingLost.class);
     put(in, REPLICATION + "network.VoteGuard", named("refusal"), Advices.NothingLost.class);
+    put(in, REPLICATION + "ReplicaCheckpoints", named("takeIfDue"), Advices.Skip.class);
   }
 
   private static void put(
@@ -169,8 +170,9 @@ public final class BugAgent {
   }
 
   /**
-   * As if recovery threw the end of every journal away. One that is short is left alone: it is that
-   * of the metadata, and without its topics no server would be looked at.
+   * As if recovery threw the later half of every journal away. Losing only the last entry may do no
+   * harm, as it is often not acked yet. A short journal is left alone: it is that of the metadata,
+   * and without its topics no server would be looked at.
    */
   private static void cutJournals(Path data) throws IOException {
     if (!Files.exists(data)) {
@@ -191,10 +193,10 @@ public final class BugAgent {
     while (used > 0 && bytes[used - 1] == 0) {
       used--;
     }
-    if (used < 4 * CUT_BYTES) {
+    if (used < SHORT_JOURNAL_BYTES) {
       return;
     }
-    int from = used - CUT_BYTES;
+    int from = used / 2;
     try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
       open.seek(from);
       open.write(new byte[used - from]);
