@@ -10,6 +10,8 @@ import java.io.RandomAccessFile;
 import java.lang.instrument.Instrumentation;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.LongUnaryOperator;
 import net.bytebuddy.agent.builder.AgentBuilder;
 import net.bytebuddy.asm.Advice;
@@ -26,6 +28,8 @@ public final class BugAgent {
   private static final String GROUPS = "io.ottla.groups.";
   private static final String REPLICATION = "io.ottla.replication.";
   private static final int SHORT_JOURNAL_BYTES = 12_000;
+  private static final int SEGMENT_HEADER_BYTES = 8;
+  private static final int CUT_ENTRIES = 2;
 
   private BugAgent() {}
 
@@ -170,9 +174,9 @@ public final class BugAgent {
   }
 
   /**
-   * As if recovery threw the later half of every journal away. Losing only the last entry may do no
-   * harm, as it is often not acked yet. A short journal is left alone: it is that of the metadata,
-   * and without its topics no server would be looked at.
+   * As if recovery threw the last two entries of every journal away. A group has one round in
+   * flight, so the last entry may not be acked yet, but the one before it is. A short journal is
+   * left alone: it is that of the metadata, and without its topics no server would be looked at.
    */
   private static void cutJournals(Path data) throws IOException {
     if (!Files.exists(data)) {
@@ -189,18 +193,35 @@ public final class BugAgent {
 
   private static void zeroTail(Path file) throws IOException {
     byte[] bytes = Files.readAllBytes(file);
-    int used = bytes.length;
-    while (used > 0 && bytes[used - 1] == 0) {
-      used--;
-    }
-    if (used < SHORT_JOURNAL_BYTES) {
+    List<Integer> bounds = entryBounds(bytes);
+    if (bounds.size() <= CUT_ENTRIES || bounds.getLast() < SHORT_JOURNAL_BYTES) {
       return;
     }
-    int from = used / 2;
+    int from = bounds.get(bounds.size() - 1 - CUT_ENTRIES);
     try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
       open.seek(from);
-      open.write(new byte[used - from]);
+      open.write(new byte[bytes.length - from]);
     }
     Mutations.fired();
+  }
+
+  /**
+   * Where each entry of a segment of Ratis starts, and where the last one ends. After the header,
+   * each entry has its length as a varint, its bytes and a checksum. Zeros follow the last one.
+   */
+  private static List<Integer> entryBounds(byte[] segment) {
+    List<Integer> bounds = new ArrayList<>(List.of(SEGMENT_HEADER_BYTES));
+    int at = SEGMENT_HEADER_BYTES;
+    while (at < segment.length && segment[at] != 0) {
+      int length = 0;
+      int shift = 0;
+      do {
+        length |= (segment[at] & 0x7f) << shift;
+        shift += 7;
+      } while (segment[at++] < 0 && at < segment.length);
+      at += length + Integer.BYTES;
+      bounds.add(at);
+    }
+    return bounds;
   }
 }
