@@ -14,6 +14,7 @@
   <!-- A module may need only modules above it; ARCHITECTURE.md says what each one is. -->
   <modules>
     <module>conventions</module>
+    <module>testkit</module>
     <module>metrics</module>
     <module>disk</module>
     <module>access</module>
@@ -29,7 +30,6 @@
     <module>console</module>
     <module>http</module>
     <module>kafka</module>
-    <module>testkit</module>
     <module>client</module>
     <module>server</module>
     <module>system-tests</module>

@@ -17,6 +17,7 @@
     <!-- The server that the tests start as a process of its own. -->
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-server</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-disk</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.ottla</groupId><artifactId>ottla-access</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-testkit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-client</artifactId><scope>test</scope></dependency>
     <!-- The client that Kafka's users have. -->

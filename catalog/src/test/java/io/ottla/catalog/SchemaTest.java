@@ -2,6 +2,7 @@ package io.ottla.catalog;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.testkit.Golden;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -45,6 +46,21 @@ class SchemaTest {
       assertThat(Rows.givenIds(old)).isEqualTo(ids);
       assertThat(directory.resolve("version-" + version + ".db.damaged-1")).doesNotExist();
     }
+  }
+
+  @Test
+  void aNewFileKeepsItsTables() throws Exception {
+    Catalog.open(file).close();
+
+    Golden golden = Golden.named("catalog");
+    for (String question :
+        List.of(
+            "PRAGMA application_id",
+            "PRAGMA user_version",
+            "SELECT sql FROM sqlite_master WHERE sql NOT NULL ORDER BY name")) {
+      golden.add(question, String.join("\n", SqliteJudge.run(file, question)));
+    }
+    golden.verify();
   }
 
   @Test

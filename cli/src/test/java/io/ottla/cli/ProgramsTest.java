@@ -6,7 +6,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.StreamSupport;
@@ -21,11 +23,18 @@ class ProgramsTest {
   @Test
   void completionKnowsEveryOptionOfEveryProgram() throws IOException {
     List<String> lines = new ArrayList<>();
-    for (var program : PROGRAM.matcher(Files.readString(Path.of("../ottla"))).results().toList()) {
-      add(lines, program.group(1), new CommandLine(mainClass(program.group(2))));
-    }
+    programs().forEach((name, program) -> add(lines, name, program));
 
     assertThat(Programs.LINES.lines()).containsExactlyElementsOf(lines);
+  }
+
+  /** Returns the programs by their commands, in the order of {@code ./ottla}. */
+  static Map<String, CommandLine> programs() throws IOException {
+    Map<String, CommandLine> programs = new LinkedHashMap<>();
+    for (var program : PROGRAM.matcher(Files.readString(Path.of("../ottla"))).results().toList()) {
+      programs.put(program.group(1), new CommandLine(mainClass(program.group(2))));
+    }
+    return programs;
   }
 
   private static Class<?> mainClass(String name) {

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.http.metrics.KafkaNumbers;
 import io.ottla.metrics.Histogram;
+import io.ottla.testkit.Golden;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -117,6 +118,20 @@ class MetricsReferenceTest {
             .toList();
 
     assertThat(written).containsExactlyInAnyOrderElementsOf(shown);
+  }
+
+  /** Users' dashboards and alerts rely on names, types and labels. */
+  @Test
+  void everyMetricKeepsItsName() throws IOException {
+    Golden golden = Golden.named("metrics");
+    golden.add(
+        "GET /metrics",
+        page.families().values().stream()
+            .map(family -> family.name() + " " + family.type() + " " + family.labels())
+            .sorted()
+            .collect(Collectors.joining("\n")));
+
+    golden.verify();
   }
 
   /** The metric's row in the reference. */

@@ -1,0 +1,60 @@
+package io.ottla.broker.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.disk.ForgetfulDisk;
+import io.ottla.metadata.BrokerIdentity;
+import io.ottla.metadata.ClusterIdentity;
+import io.ottla.replication.group.Entry;
+import io.ottla.testkit.Golden;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/** The bytes of the group in which the nodes agree: its entries, its checkpoint and its origin. */
+class NodeFormatsTest {
+  private static final UUID CLUSTER = new UUID(0, 1);
+  private static final List<DeploymentCommand> COMMANDS =
+      List.of(
+          DeploymentCommand.create(cluster(), 9092),
+          DeploymentCommand.made(CLUSTER, 2),
+          DeploymentCommand.listenOn(CLUSTER, 9192),
+          DeploymentCommand.replace(3, new UUID(0, 3)),
+          DeploymentCommand.tokens("", "{}"),
+          DeploymentCommand.delete(new UUID(0, 4)));
+
+  private static ClusterIdentity cluster() {
+    var brokers = List.of(new BrokerIdentity(1, "10.0.0.1", 8080, 100));
+    return new ClusterIdentity(CLUSTER, 1, "c1", "logs/c1", 3, 168, new UUID(0, 2), brokers, 100);
+  }
+
+  @Test
+  void entriesAndCheckpointKeepTheirBytes() throws IOException {
+    Golden golden = Golden.named("deployment-group");
+    DeploymentState state = new DeploymentState(Optional.of(DeploymentView.EMPTY), _ -> {});
+    long index = 0;
+    for (DeploymentCommand command : COMMANDS) {
+      ByteBuffer payload = ByteBuffer.wrap(NodeJson.write(command));
+      index++;
+      golden.add("entry " + index, payload);
+      state.apply(new Entry(index, 1, 1_000, payload));
+    }
+    golden.add("the state in a checkpoint", state.capture().state());
+    ForgetfulDisk disk = new ForgetfulDisk();
+    Path data = Path.of("/");
+    DeploymentView first = FirstAgreement.on(List.of(cluster()), 2, 3, "{}").view();
+    new FirstAgreement(new UUID(0, 5), first).write(disk, data);
+    golden.add(".first-agreement", disk.readAll(FirstAgreement.path(data)));
+
+    golden.verify();
+  }
+
+  @Test
+  void everyCommandIsAmongThem() {
+    assertThat(COMMANDS).map(DeploymentCommand::kind).containsOnly(DeploymentCommand.Kind.values());
+  }
+}

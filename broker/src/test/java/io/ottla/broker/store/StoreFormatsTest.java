@@ -1,0 +1,149 @@
+package io.ottla.broker.store;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.broker.sequence.Claim;
+import io.ottla.broker.sequence.ProducerClaim;
+import io.ottla.broker.sequence.ProducerClaim.Mark;
+import io.ottla.broker.sequence.ProducerClaim.ProducerKey;
+import io.ottla.broker.sequence.ProducerMemory;
+import io.ottla.broker.store.DataCommand.AlterPartition;
+import io.ottla.broker.store.DataCommand.Append;
+import io.ottla.broker.store.DataCommand.AppendAt;
+import io.ottla.broker.store.DataCommand.Compact;
+import io.ottla.broker.store.DataCommand.CreatePartition;
+import io.ottla.broker.store.DataCommand.DropPartition;
+import io.ottla.broker.store.DataCommand.ExpireProducers;
+import io.ottla.broker.store.DataCommand.ForgetKafkaProducers;
+import io.ottla.broker.store.DataCommand.RestorePartition;
+import io.ottla.broker.store.DataCommand.ShortenProducers;
+import io.ottla.broker.store.DataCommand.TrimFront;
+import io.ottla.disk.ForgetfulDisk;
+import io.ottla.log.Compaction;
+import io.ottla.log.KeptOffsets;
+import io.ottla.log.batch.Compression;
+import io.ottla.log.batch.Header;
+import io.ottla.log.batch.RecordBatchBuilder;
+import io.ottla.log.segment.OpenFiles;
+import io.ottla.replication.group.Entry;
+import io.ottla.testkit.Golden;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** The bytes of a data group: its entries, the files that they make, and its checkpoint. */
+class StoreFormatsTest {
+  private static final Path BROKER = Path.of("/broker");
+  private static final UUID ORDERS = new UUID(1, 2);
+  private static final UUID PRICES = new UUID(3, 4);
+  private static final PartitionConfig RETAINED =
+      new PartitionConfig(1 << 20, 60_000, 3_600_000, 1 << 30, false);
+  private static final PartitionConfig STAMPED =
+      new PartitionConfig(1 << 20, 60_000, -1, -1, true, true, true);
+
+  /** Each entry is a second later than the one before, so each batch gets a segment. */
+  private static final PartitionConfig COMPACTED = new PartitionConfig(1 << 20, 1, -1, -1, true);
+
+  private final ForgetfulDisk disk = new ForgetfulDisk();
+
+  private static List<DataCommand> commands() {
+    KeptOffsets.Builder kept = new KeptOffsets.Builder(40);
+    kept.remove(40);
+    kept.keep(41);
+    return List.of(
+        new CreatePartition(ORDERS, "orders", 0, RETAINED),
+        new Append(ORDERS, 0, batch("plain", text("1")), Optional.empty()),
+        new Append(ORDERS, 0, KafkaBatches.batch(8, 0, 0, "a"), Optional.of(new Claim.OfBatch())),
+        new ForgetKafkaProducers(Long.MAX_VALUE),
+        new Append(
+            ORDERS, 0, KafkaBatches.batch(9, 1, 0, "b", "c"), Optional.of(new Claim.OfBatch(true))),
+        new Append(ORDERS, 0, batch("indexed", ByteBuffer.allocate(4096)), claim(3, 0)),
+        new Append(ORDERS, 0, batch("claimed", text("2")), claim(3, 1)),
+        new Append(ORDERS, 0, batch("claimed", text("3")), claim(3, 2)),
+        new ShortenProducers(Long.MAX_VALUE, 2),
+        new ExpireProducers(List.of(1L, 1L << 40)),
+        new AlterPartition(ORDERS, 0, STAMPED),
+        new Append(ORDERS, 0, batch("tombstone", null), Optional.empty()),
+        new TrimFront(ORDERS, 0, 1),
+        new RestorePartition(PRICES, "prices", 1, COMPACTED, 40),
+        new AppendAt(PRICES, 1, 40, batch("tea", text("4"))),
+        new AppendAt(PRICES, 1, 41, batch("tea", text("5"))),
+        new AppendAt(PRICES, 1, 42, batch("milk", text("6"))),
+        new Compact(PRICES, 1, new Compaction(40, 42, Compression.NONE, kept.build())),
+        new CreatePartition(PRICES, "prices", 2, COMPACTED),
+        new DropPartition(PRICES, 2));
+  }
+
+  @Test
+  void entriesFilesAndCheckpointKeepTheirBytes() throws IOException {
+    Golden golden = Golden.named("data-group");
+    try (PartitionStore store = open()) {
+      long index = 0;
+      for (DataCommand command : commands()) {
+        ByteBuffer payload = DataEntry.encode(List.of(command));
+        index++;
+        golden.add("entry " + index, payload);
+        store.apply(new Entry(index, 1 + index / 6, 1_000 * index, payload));
+      }
+      var capture = store.capture();
+      capture.force();
+      golden.add("the state in a checkpoint", capture.state());
+    }
+    for (Path partition : disk.list(BROKER.resolve("topics"))) {
+      for (Path file : disk.list(partition)) {
+        golden.add(BROKER.relativize(file).toString(), disk.readAll(file));
+      }
+    }
+
+    golden.verify();
+  }
+
+  @Test
+  void everyCommandIsAmongThem() {
+    assertThat(commands().stream().<Class<?>>map(Object::getClass))
+        .hasSameElementsAs(kinds(DataCommand.class).toList());
+  }
+
+  private static Stream<Class<?>> kinds(Class<?> type) {
+    return type.isSealed()
+        ? Arrays.stream(type.getPermittedSubclasses()).flatMap(StoreFormatsTest::kinds)
+        : Stream.of(type);
+  }
+
+  private PartitionStore open() throws IOException {
+    PartitionStore store =
+        new PartitionStore(
+            1,
+            disk,
+            PartitionDirectories.open(disk, BROKER),
+            new OpenFiles(10),
+            PartitionListener.NONE,
+            ProducerMemory.unlimited(),
+            OtherReplicas.NONE);
+    store.restore(Optional.empty());
+    return store;
+  }
+
+  private static Optional<Claim> claim(long producer, long sequence) {
+    Mark after = new Mark(0, 77 + sequence);
+    return Optional.of(
+        new ProducerClaim(ProducerKey.ofHttp(producer), sequence, Mark.START, after, 500));
+  }
+
+  private static ByteBuffer batch(String key, ByteBuffer value) {
+    RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE);
+    builder.append(500, text(key), value, List.of(new Header("h", new byte[] {'v'})));
+    return builder.build();
+  }
+
+  private static ByteBuffer text(String text) {
+    return ByteBuffer.wrap(text.getBytes(UTF_8));
+  }
+}

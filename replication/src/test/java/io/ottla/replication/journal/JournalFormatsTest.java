@@ -1,0 +1,67 @@
+package io.ottla.replication.journal;
+
+import io.ottla.disk.ForgetfulDisk;
+import io.ottla.replication.group.Checkpoint;
+import io.ottla.replication.group.CheckpointStore;
+import io.ottla.replication.group.ReplicatedState.PinnedFile;
+import io.ottla.testkit.Golden;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.UUID;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.junit.jupiter.api.Test;
+
+/** The bytes that Ottla writes into Ratis' journal, and beside it. */
+class JournalFormatsTest {
+  private static final Path BROKER = Path.of("/broker");
+  private static final UUID GROUP = new UUID(1, 2);
+
+  private final ForgetfulDisk disk = new ForgetfulDisk();
+  private final Golden golden = Golden.named("journal");
+
+  @Test
+  void envelopesNotesAndCheckpointsKeepTheirBytes() throws IOException {
+    disk.createDirectories(BROKER);
+    addEnvelope("an entry without a stamp", OptionalLong.empty());
+    addEnvelope("an entry with a stamp", OptionalLong.of(6));
+
+    new CutNote(40, 7).write(disk, BROKER.resolve("current"));
+    addFile(BROKER.resolve("cut"));
+
+    NoteFile notes = NoteFile.open(disk, BROKER).file();
+    notes.write(noted(41));
+    notes.write(noted(42));
+    notes.writeUnforced(noted(43));
+    notes.close();
+    addFile(BROKER.resolve("acked"));
+
+    Path checkpoints = BROKER.resolve("checkpoints/1");
+    var files = List.of(new PinnedFile(Path.of("topics/liked-0/00000000000000000000.log"), 77));
+    ByteBuffer state = ByteBuffer.wrap(new byte[] {1, 2, 3});
+    new CheckpointStore(disk, checkpoints, GROUP).write(new Checkpoint(GROUP, 7, 42, files, state));
+    addFile(disk.list(checkpoints).getFirst());
+
+    golden.verify();
+  }
+
+  private static Map<UUID, GroupNote> noted(long index) {
+    TermIndex end = TermIndex.valueOf(7, index);
+    var members = Map.of(2, TermIndex.valueOf(6, 39));
+    return Map.of(
+        GROUP, new GroupNote(end, TermIndex.valueOf(7, 40), 8, OptionalLong.of(9), members));
+  }
+
+  private void addEnvelope(String title, OptionalLong stamp) {
+    Envelope envelope = new Envelope(3, 4, 5, stamp, ByteString.copyFromUtf8("payload"));
+    golden.add(title, envelope.toBytes().toByteArray());
+  }
+
+  private void addFile(Path file) throws IOException {
+    golden.add(BROKER.relativize(file).toString(), disk.readAll(file));
+  }
+}

@@ -1,0 +1,55 @@
+package io.ottla.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class GoldenTest {
+  @TempDir private Path directory;
+
+  private Golden with(byte[] bytes) {
+    Golden golden = new Golden(directory.resolve("known"), directory.resolve("made"));
+    golden.add("sample", bytes);
+    return golden;
+  }
+
+  private void accept(byte[] bytes) throws IOException {
+    assertThatThrownBy(with(bytes)::verify).hasMessageContaining("missing");
+    Files.move(directory.resolve("made"), directory.resolve("known"));
+    with(bytes).verify();
+  }
+
+  @Test
+  void eachChangedByteIsFoundAlsoAmongZeros() throws IOException {
+    byte[] bytes = new byte[100];
+    bytes[3] = -1;
+    accept(bytes);
+
+    for (int i = 0; i < bytes.length; i++) {
+      byte[] changed = bytes.clone();
+      changed[i] ^= 1;
+      assertThatThrownBy(with(changed)::verify, "byte %d", i).isInstanceOf(AssertionError.class);
+    }
+  }
+
+  @Test
+  void aFailureNamesTheLineAndLeavesTheFileAlone() throws IOException {
+    accept(new byte[] {'a', '\n', 'b'});
+
+    assertThatThrownBy(with(new byte[] {'a', '\n', 'c'})::verify)
+        .hasMessageContaining("line 3 of a golden file has changed\nwas: b\nnow: c");
+    assertThat(directory.resolve("known")).hasContent("== sample, 3 bytes\na\nb\n\n");
+  }
+
+  @Test
+  void aLineEndAtTheEndCounts() throws IOException {
+    accept(new byte[] {'a'});
+
+    assertThatThrownBy(with(new byte[] {'a', '\n'})::verify).hasMessageContaining("2 bytes");
+  }
+}
