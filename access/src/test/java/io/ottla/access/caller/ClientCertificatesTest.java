@@ -23,7 +23,8 @@ class ClientCertificatesTest {
   private static final Rights PRODUCE = Rights.parse("produce:orders");
   private static final Rights DESCRIBE = Rights.parse("describe:*");
 
-  @TempDir private Path directory;
+  /** All tests share the authority here, which the first of them makes. */
+  @TempDir private static Path directory;
 
   /** Later than the moment at which the certificates are made. */
   private volatile Instant now = Instant.now().plusSeconds(600);

@@ -34,12 +34,16 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A server that speaks TLS. */
 class TlsTest {
+  /** The certificates are made once. Each test gets a copy, which it may change. */
+  @TempDir private static Path originals;
+
   @TempDir private Path directory;
 
   private CertificateAuthority authority;
@@ -47,10 +51,20 @@ class TlsTest {
   private TlsIdentity identity;
   private ServedDeployment server;
 
+  @BeforeAll
+  static void makeCertificates() throws IOException {
+    CertificateAuthority.open(new SystemDisk(), originals)
+        .issue("server", List.of("localhost", "127.0.0.1"));
+  }
+
   @BeforeEach
   void start() throws IOException {
-    authority = CertificateAuthority.open(new SystemDisk(), directory.resolve("certs"));
-    certificate = authority.issue("server", List.of("localhost", "127.0.0.1"));
+    Path copies = Files.createDirectory(directory.resolve("certs"));
+    for (Path file : new SystemDisk().list(originals)) {
+      Files.copy(file, copies.resolve(file.getFileName()));
+    }
+    authority = CertificateAuthority.open(new SystemDisk(), copies);
+    certificate = copies.resolve("server.pem");
     identity = TlsIdentity.start(files());
     server =
         ServedDeployment.open(
