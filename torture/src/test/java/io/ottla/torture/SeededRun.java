@@ -18,7 +18,8 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * A server with an agent in it, under load until an anomaly is found that is looked for: a broker
- * is crashed, the server is killed once, and in the end everything is judged. Immutable.
+ * is crashed, the server is killed once, and then two brokers are crashed. In the end everything is
+ * judged. Immutable.
  *
  * @param agentOption Java's option that brings the agent; {@code DATA} stands for the data
  *     directory
@@ -65,24 +66,43 @@ public record SeededRun(
     if (found(run, loaded)) {
       return;
     }
-    Api api = loaded.workload().site().api();
-    String broker = "/cluster/" + Workload.CLUSTER + "/brokers/2";
-    requireStopped(api.post(broker + "/stop", Api.object().put("mode", "crash")));
+    crash(loaded, 2);
     if (found(run, loaded)) {
       return;
     }
     loaded.server().kill();
     loaded.restart();
-    if (!found(run, loaded)) {
-      loaded.judge();
+    if (found(run, loaded)) {
+      return;
     }
+    // After one crash a new leader may come so soon that no append fails. Without a majority, all
+    // do.
+    crash(loaded, 2);
+    crash(loaded, 3);
+    if (found(run, loaded)) {
+      return;
+    }
+    post(loaded, 2, "start", Api.object()).expect(200);
+    post(loaded, 3, "start", Api.object()).expect(200);
+    loaded.judge();
   }
 
-  /** Looks that the answer says that broker 2 is stopped. */
-  static void requireStopped(Api.Reply reply) throws IOException {
+  private static void crash(LoadedServer loaded, int broker)
+      throws IOException, InterruptedException {
+    requireStopped(broker, post(loaded, broker, "stop", Api.object().put("mode", "crash")));
+  }
+
+  private static Api.Reply post(LoadedServer loaded, int broker, String action, JsonNode body)
+      throws IOException, InterruptedException {
+    String path = "/cluster/" + Workload.CLUSTER + "/brokers/" + broker + "/" + action;
+    return loaded.workload().site().api().post(path, body);
+  }
+
+  /** Looks that the answer says that this broker is stopped. */
+  static void requireStopped(int broker, Api.Reply reply) throws IOException {
     JsonNode body = reply.expect(200);
-    if (body.path("id").asInt(0) != 2 || !body.path("state").asString("").equals("stopped")) {
-      throw new IOException("broker 2 is not stopped: " + body);
+    if (body.path("id").asInt(0) != broker || !body.path("state").asString("").equals("stopped")) {
+      throw new IOException("broker " + broker + " is not stopped: " + body);
     }
   }
 

@@ -25,13 +25,13 @@ class SeededRunIT {
 
   @Test
   void aBrokerCountsAsStoppedOnlyIfTheAnswerSaysSo() {
-    assertThatCode(() -> SeededRun.requireStopped(answer(200, 2, "stopped")))
+    assertThatCode(() -> SeededRun.requireStopped(2, answer(200, 2, "stopped")))
         .doesNotThrowAnyException();
-    assertThatThrownBy(() -> SeededRun.requireStopped(answer(200, 2, "running")))
+    assertThatThrownBy(() -> SeededRun.requireStopped(2, answer(200, 2, "running")))
         .isInstanceOf(IOException.class);
-    assertThatThrownBy(() -> SeededRun.requireStopped(answer(200, 1, "stopped")))
+    assertThatThrownBy(() -> SeededRun.requireStopped(2, answer(200, 1, "stopped")))
         .isInstanceOf(IOException.class);
-    assertThatThrownBy(() -> SeededRun.requireStopped(answer(503, 2, "stopped")))
+    assertThatThrownBy(() -> SeededRun.requireStopped(2, answer(503, 2, "stopped")))
         .isInstanceOf(IOException.class);
   }
 
