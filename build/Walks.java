@@ -1,6 +1,7 @@
+import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.joining;
+import static java.util.stream.Collectors.toList;
 
-import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -12,7 +13,6 @@ import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -38,15 +39,15 @@ import jdk.jfr.consumer.RecordingFile;
 public final class Walks {
   private static final int ROUNDS = 40;
   private static final int ROUNDS_THAT_COUNT = 36;
-  private static final Path OUT = Path.of("target", "walks").toAbsolutePath();
+  private static final Path OUT = Path.of("target", "walks");
   private static final Pattern READY = Pattern.compile("Ottla is ready at (\\S+) ");
   private static final Pattern CONSUMER = Pattern.compile("\"consumer_id\":(\\d+)");
 
-  /** The time from a request to its answer, and the files that ran meanwhile. */
-  private record Walk(Instant start, Instant end, Set<String> files) {}
+  /** One measured request, and the files that ran for it. */
+  private record Walk(String kind, Set<String> files) {}
 
   private final HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-  private final Map<String, List<Walk>> walks = new LinkedHashMap<>();
+  private final List<Walk> walks = new ArrayList<>();
   private final URI url;
 
   private Walks(URI url) {
@@ -56,48 +57,53 @@ public final class Walks {
   public static void main(String[] arguments) throws Exception {
     deleteTree(OUT);
     Files.createDirectories(OUT);
-    String data = OUT.resolve("data").toString();
-    Process server =
-        new ProcessBuilder("./ottla", "serve", "--port", "0", "--kafka-port", "off", "--data-dir", data)
-            .redirectErrorStream(true)
-            .start();
+    Path log = OUT.resolve("server.log");
+    Path recording = OUT.resolve("walks.jfr");
+    Path data = OUT.resolve("data");
+    new ProcessBuilder("./ottla", "serve", "--help").inheritIO().redirectOutput(log.toFile()).start().waitFor(); // builds what is missing
+    ProcessBuilder serve = new ProcessBuilder("./ottla", "serve", "--port", "0", "--kafka-port", "off", "--data-dir", data.toString());
+    // Classes are traced as they are loaded. Java 25 breaks records that it changes later, or takes from the start-up cache.
+    String tracing = "-XX:AOTMode=off -XX:StartFlightRecording:maxsize=2G,settings=%s,filename=%s".formatted(settings(), recording);
+    serve.environment().put("OTTLA_JAVA_OPTS", tracing);
+    Process server = serve.redirectErrorStream(true).redirectOutput(log.toFile()).start();
+    Walks walks;
     try {
-      new Walks(awaitReady(server)).measure(server.pid());
+      walks = new Walks(awaitReady(server, log));
+      walks.sendAll();
     } finally {
       server.destroy();
       server.waitFor();
-      deleteTree(Path.of(data));
+      deleteTree(data);
     }
+    walks.assignCalls(recording);
+    Files.delete(recording);
+    walks.print();
   }
 
-  private static URI awaitReady(Process server) throws IOException {
-    BufferedReader printed = server.inputReader();
-    for (String line = printed.readLine(); line != null; line = printed.readLine()) {
-      Matcher ready = READY.matcher(line);
+  private static URI awaitReady(Process server, Path log) throws IOException, InterruptedException {
+    while (!server.waitFor(100, TimeUnit.MILLISECONDS)) {
+      Matcher ready = READY.matcher(Files.readString(log));
       if (ready.find()) {
-        Thread.ofVirtual().start(() -> printed.lines().forEach(_ -> {}));
         return URI.create(ready.group(1));
       }
-      System.err.println(line);
     }
-    throw new IOException("the server ended before it was ready");
+    throw new IOException("the server ended before it was ready: see " + log);
   }
 
-  private void measure(long pid) throws Exception {
+  private void sendAll() throws IOException, InterruptedException {
     send("/cluster", "{\"name\":\"c1\"}");
     send("/topic", "{\"name\":\"t\"}");
     send("/topic", "{\"name\":\"empty\"}");
     Matcher consumer = CONSUMER.matcher(send("/consumer", "{\"topics\":[\"t\"],\"group\":\"g\"}"));
-    String poll = "/events?consumer_id=" + consumer.results().findFirst().orElseThrow().group(1);
-    Path recording = OUT.resolve("walks.jfr");
-    jcmd(pid, "JFR.start", "name=walks", "settings=" + settings(), "maxsize=2G");
+    String poll = "/events?auto_commit_interval_ms=0&consumer_id=" + consumer.results().findFirst().orElseThrow().group(1);
     rounds(poll);
-    walks.clear();
+    walks.clear(); // those were to warm the server up
     rounds(poll);
-    jcmd(pid, "JFR.stop", "name=walks", "filename=" + recording);
-    assignCalls(recording);
-    Files.delete(recording);
-    for (Map.Entry<String, List<Walk>> kind : walks.entrySet()) {
+  }
+
+  private void print() throws IOException {
+    Map<String, List<Walk>> byKind = walks.stream().collect(groupingBy(Walk::kind, LinkedHashMap::new, toList()));
+    for (Map.Entry<String, List<Walk>> kind : byKind.entrySet()) {
       Set<String> files = usualFiles(kind.getValue());
       Files.write(OUT.resolve(kind.getKey() + ".txt"), files);
       System.out.printf("%-8s %4d files%n", kind.getKey(), files.size());
@@ -116,9 +122,8 @@ public final class Walks {
 
   private void walk(String kind, String target, String body) throws IOException, InterruptedException {
     Thread.sleep(30); // what the last request set off comes to its end
-    Instant start = Instant.now();
     send(target, body);
-    walks.computeIfAbsent(kind, _ -> new ArrayList<>()).add(new Walk(start, Instant.now(), new TreeSet<>()));
+    walks.add(new Walk(kind, new TreeSet<>()));
   }
 
   /** Sends a GET if the body is empty, and else a POST. */
@@ -156,33 +161,35 @@ public final class Walks {
             <setting name="threshold">0 ns</setting>
             <setting name="filter">%s</setting>
           </event>
+          <event name="jdk.SocketRead"><setting name="enabled">true</setting><setting name="throttle">off</setting></event>
+          <event name="jdk.SocketWrite"><setting name="enabled">true</setting><setting name="throttle">off</setting></event>
         </configuration>
         """
             .formatted(filter));
   }
 
-  private static void jcmd(long pid, String... command) throws IOException, InterruptedException {
-    List<String> words = new ArrayList<>(List.of(Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(), "" + pid));
-    words.addAll(List.of(command));
-    Process jcmd = new ProcessBuilder(words).redirectErrorStream(true).start();
-    String said = jcmd.inputReader().lines().collect(joining("\n"));
-    if (jcmd.waitFor() != 0) {
-      throw new IOException("jcmd failed: " + said);
-    }
-  }
-
+  /** The recorder's clock drifts from ours. So a request lasts from the server's first read of it to the last write of its answer. */
   private void assignCalls(Path recording) throws IOException {
-    List<Walk> all = walks.values().stream().flatMap(List::stream).toList();
-    try (RecordingFile events = new RecordingFile(recording)) {
-      while (events.hasMoreEvents()) {
-        RecordedEvent call = events.readEvent();
-        Instant at = call.getStartTime();
-        for (Walk walk : all) {
-          if (at.isAfter(walk.start()) && at.isBefore(walk.end())) {
-            walk.files().add(call.<RecordedMethod>getValue("method").getType().getName().split("\\$")[0]);
-          }
-        }
+    List<RecordedEvent> events = RecordingFile.readAllEvents(recording);
+    events.sort(Comparator.comparing(event -> event.hasField("method") ? event.getStartTime() : event.getEndTime()));
+    List<Set<String>> requests = new ArrayList<>();
+    Set<String> unwritten = new TreeSet<>();
+    boolean isAnswered = true;
+    for (RecordedEvent event : events) {
+      String type = event.getEventType().getName();
+      if (type.equals("jdk.MethodTrace")) {
+        unwritten.add(event.<RecordedMethod>getValue("method").getType().getName().split("\\$")[0]);
+      } else if (type.equals("jdk.SocketWrite")) {
+        requests.getLast().addAll(unwritten);
+        isAnswered = true;
+      } else if (type.equals("jdk.SocketRead") && isAnswered && event.getLong("bytesRead") > 0) {
+        requests.add(new TreeSet<>());
+        unwritten.clear();
+        isAnswered = false;
       }
+    }
+    for (Walk walk : walks.reversed()) {
+      walk.files().addAll(requests.removeLast());
     }
   }
 
