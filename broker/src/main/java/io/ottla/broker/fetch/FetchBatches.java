@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads record batches as they are stored, from several partitions at once. One broker is asked,
@@ -83,46 +84,80 @@ public final class FetchBatches {
   }
 
   /**
-   * Reads batches. The answer comes at once if a partition has an error. Else it waits for {@code
-   * minBytes} or the end of the wait.
+   * Begins a fetch. It holds nothing until {@link Fetching#read} is called.
    *
    * @param brokerId the broker that is asked
-   * @param lease the memory for the batches, which the caller closes when it needs them no longer
-   * @return what was found in each partition, in the order of {@code wanted}
-   * @throws InterruptedException if the server stops meanwhile
    */
-  public List<Found> fetch(
-      ServingCluster cluster,
-      int brokerId,
-      List<Wanted> wanted,
-      Limits limits,
-      ReadBuffers.Lease lease)
-      throws InterruptedException {
-    LedPartitions led = new LedPartitions(cluster, brokerId, directory.permit());
-    long waitNanos = Math.min(limits.maxWait().toNanos(), LONGEST_WAIT.toNanos());
-    List<Place> places = find(led, wanted);
-    if (waitNanos > 0 && !wanted.isEmpty() && !isEnough(places, wanted, limits)) {
-      places = await(led, wanted, limits, System.nanoTime() + waitNanos);
+  public Fetching begin(ServingCluster cluster, int brokerId, List<Wanted> wanted, Limits limits) {
+    return new Fetching(new LedPartitions(cluster, brokerId, directory.permit()), wanted, limits);
+  }
+
+  /** One fetch. One thread reads it once, and any thread may end its wait. */
+  public final class Fetching {
+    private final LedPartitions led;
+    private final List<Wanted> wanted;
+    private final Limits limits;
+    private final long deadlineNanos;
+    private final List<Place> firstPlaces;
+    private final boolean waits;
+
+    // Each thread writes one of these two and then reads the other. So no end is missed.
+    private volatile boolean isWaitEnded;
+    private volatile @Nullable Waiter waiter;
+
+    private Fetching(LedPartitions led, List<Wanted> wanted, Limits limits) {
+      this.led = led;
+      this.wanted = wanted;
+      this.limits = limits;
+      long waitNanos = Math.min(limits.maxWait().toNanos(), LONGEST_WAIT.toNanos());
+      this.deadlineNanos = System.nanoTime() + waitNanos;
+      this.firstPlaces = find();
+      this.waits = waitNanos > 0 && !wanted.isEmpty() && !isEnough(firstPlaces, wanted, limits);
     }
-    return new BatchCollector(limits, lease, traffic).collect(places, wanted);
-  }
 
-  private static List<Place> find(LedPartitions led, List<Wanted> wanted) {
-    return wanted.stream().map(each -> led.find(each.partition())).toList();
-  }
+    /** Returns whether {@link #read} may have to wait for records. */
+    public boolean waits() {
+      return waits;
+    }
 
-  /** Waits until there are enough bytes, or until a partition has an error. */
-  private static List<Place> await(
-      LedPartitions led, List<Wanted> wanted, Limits limits, long deadlineNanos)
-      throws InterruptedException {
-    try (Waiter waiter = led.cluster().waiters().register(ids(find(led, wanted)))) {
-      while (true) {
-        List<Place> places = find(led, wanted);
-        long leftNanos = deadlineNanos - System.nanoTime();
-        if (leftNanos <= 0 || isEnough(places, wanted, limits)) {
-          return places;
+    /** Lets {@link #read} answer with what is there, whether its wait has begun or not. */
+    public void endWait() {
+      isWaitEnded = true;
+      Waiter waiting = waiter;
+      if (waiting != null) {
+        waiting.wake();
+      }
+    }
+
+    /**
+     * Reads batches. The answer comes at once if a partition has an error. Else it waits for {@code
+     * minBytes} or the end of the wait.
+     *
+     * @param lease the memory for the batches, which the caller closes when it needs them no longer
+     * @return what was found in each partition, in the order in which they were wanted
+     * @throws InterruptedException if the server stops meanwhile
+     */
+    public List<Found> read(ReadBuffers.Lease lease) throws InterruptedException {
+      List<Place> places = waits ? await() : firstPlaces;
+      return new BatchCollector(limits, lease, traffic).collect(places, wanted);
+    }
+
+    private List<Place> find() {
+      return wanted.stream().map(each -> led.find(each.partition())).toList();
+    }
+
+    /** Waits until there are enough bytes, or until a partition has an error. */
+    private List<Place> await() throws InterruptedException {
+      try (Waiter registered = led.cluster().waiters().register(ids(firstPlaces))) {
+        waiter = registered;
+        while (true) {
+          List<Place> places = find();
+          long leftNanos = deadlineNanos - System.nanoTime();
+          if (isWaitEnded || leftNanos <= 0 || isEnough(places, wanted, limits)) {
+            return places;
+          }
+          registered.await(leftNanos);
         }
-        waiter.await(leftNanos);
       }
     }
   }

@@ -2,7 +2,7 @@ package io.ottla.kafka.fetch;
 
 import io.ottla.broker.fetch.AskedPartition;
 import io.ottla.broker.fetch.FetchBatches;
-import io.ottla.broker.fetch.FetchBatches.Found;
+import io.ottla.broker.fetch.FetchBatches.Fetching;
 import io.ottla.broker.fetch.FetchBatches.Wanted;
 import io.ottla.broker.fetch.ReadBuffers;
 import io.ottla.kafka.request.Call;
@@ -40,23 +40,28 @@ final class Fetch implements Handler<FetchRequestData> {
       return new Reply.Ready(
           new FetchResponseData().setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code()));
     }
+    Fetching fetching =
+        call.client()
+            .useCases()
+            .fetchBatches()
+            .begin(
+                call.seat().cluster(),
+                call.seat().brokerId(),
+                wanted(request, call.version()),
+                new FetchBatches.Limits(
+                    Math.max(0, request.minBytes()),
+                    request.maxBytes(),
+                    Duration.ofMillis(Math.max(0, request.maxWaitMs()))));
+    return fetching.waits()
+        ? new Reply.Pending(() -> read(call, fetching), fetching::endWait)
+        : read(call, fetching);
+  }
+
+  private Reply read(Call<FetchRequestData> call, Fetching fetching) throws InterruptedException {
     ReadBuffers.Lease lease = buffers.lease();
     boolean answered = false;
     try {
-      List<Found> found =
-          call.client()
-              .useCases()
-              .fetchBatches()
-              .fetch(
-                  call.seat().cluster(),
-                  call.seat().brokerId(),
-                  wanted(request, call.version()),
-                  new FetchBatches.Limits(
-                      Math.max(0, request.minBytes()),
-                      request.maxBytes(),
-                      Duration.ofMillis(Math.max(0, request.maxWaitMs()))),
-                  lease);
-      FetchResponseData answer = new FetchAnswer(call).of(found);
+      FetchResponseData answer = new FetchAnswer(call).of(fetching.read(lease));
       answered = true;
       return new Reply.Ready(answer, lease::close);
     } finally {

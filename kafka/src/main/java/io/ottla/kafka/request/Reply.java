@@ -18,10 +18,19 @@ public sealed interface Reply {
   }
 
   /**
-   * An answer that is still being made, so that the connection may read its next request. Only
-   * requests to produce are answered so. The answers leave in the order of the requests.
+   * An answer that is still being made, so that the connection may read its next request. Requests
+   * to produce are answered so, and fetches that wait. The answers leave in the order of the
+   * requests.
+   *
+   * @param endWait ends a wait that the answer can do without. Any thread may call it, at any time
+   *     and more than once; it does not block
    */
-  record Pending(Later answer) implements Reply {}
+  record Pending(Later answer, Runnable endWait) implements Reply {
+    /** Creates an answer that cannot come any sooner. */
+    public Pending(Later answer) {
+      this(answer, () -> {});
+    }
+  }
 
   /** The answer, behind which the connection is closed, so that the client asks another broker. */
   record Last(ApiMessage body) implements Reply {}

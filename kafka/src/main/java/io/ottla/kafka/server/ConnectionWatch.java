@@ -143,7 +143,7 @@ final class ConnectionWatch implements AutoCloseable {
   private boolean isLate(KafkaConnection connection) {
     ClientTimes times = connection.times();
     return (!connection.caller().isKnown() && connection.age().compareTo(UNKNOWN_FOR) > 0)
-        || times.idle().compareTo(limits.idle()) > 0
+        || connection.idle().compareTo(limits.idle()) > 0
         || times.requestArrives().compareTo(limits.request()) > 0
         || times.pieceWaits().compareTo(limits.piece()) > 0;
   }

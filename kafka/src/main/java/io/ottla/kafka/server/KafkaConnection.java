@@ -31,9 +31,13 @@ import org.slf4j.LoggerFactory;
  * One client's connection. It reads requests and answers them in their order. Any thread may close
  * it.
  *
- * <p>Each request is handled before the next one is read. Requests to produce may be answered
- * later: then {@link PendingAnswers} writes their answers. Any other request waits until these are
- * written. So a client that commits an offset after a publish can rely on the order.
+ * <p>Each request is handled before the next one is read. Requests to produce, and fetches that
+ * wait for records, may be answered later: then {@link PendingAnswers} writes their answers. Only a
+ * request to produce is begun before these are written. So a client that commits an offset after a
+ * publish can rely on the order.
+ *
+ * <p>A fetch stops waiting for records when a request of another kind arrives behind it, or when
+ * the client leaves. Another fetch does not end the wait, or two of them would drive each other.
  */
 final class KafkaConnection {
   private static final Logger LOG = LoggerFactory.getLogger(KafkaConnection.class);
@@ -78,6 +82,11 @@ final class KafkaConnection {
     return times;
   }
 
+  /** The time for which the connection has had neither a request nor an answer to give. */
+  Duration idle() {
+    return underWay.get() > 0 ? Duration.ZERO : times.idle();
+  }
+
   Wire wire() {
     return wire;
   }
@@ -108,6 +117,7 @@ final class KafkaConnection {
     } catch (RuntimeException e) {
       LOG.error("connection closed, as a request failed: client={}", wire.client(), e);
     } finally {
+      pending.endWait();
       pending.end();
       close();
     }
@@ -127,6 +137,7 @@ final class KafkaConnection {
       frame = next();
     }
     if (frame == null) {
+      pending.endWait();
       pending.awaitNone(); // the client may only have ended its own half
     } else {
       frame.close();
@@ -201,18 +212,21 @@ final class KafkaConnection {
     pausesOnce = Throttling.OF_MEMBERS.contains(api.key());
     Request request = new Request(head, api, frame, System.nanoTime());
     try {
+      if (api.key() != ApiKeys.FETCH) {
+        pending.endWait();
+      }
       if (api.key() == ApiKeys.PRODUCE) {
         pending.awaitRoom(frame.sizeBytes());
       } else {
         pending.awaitNone();
       }
       Reply reply = handle(api, request);
-      if (reply instanceof Reply.Pending(Reply.Later later)) {
+      if (reply instanceof Reply.Pending later) {
         request.later = later;
       } else if (pending.isEmpty()) {
         request.write(reply);
       } else {
-        request.later = () -> reply;
+        request.later = new Reply.Pending(() -> reply);
       }
     } catch (IOException | RuntimeException e) {
       service.counts().of(api.key()).failures().increment();
@@ -299,7 +313,7 @@ final class KafkaConnection {
     private String change = "";
 
     /** The answer that is still being made; null if there is one already, or none. */
-    private Reply.@Nullable Later later;
+    private Reply.@Nullable Pending later;
 
     Request(RequestHead head, Api<?> api, Frame frame, long beganNanos) {
       this.head = head;
@@ -315,7 +329,12 @@ final class KafkaConnection {
 
     @Override
     public Reply await() throws InterruptedException {
-      return Objects.requireNonNull(later).await();
+      return Objects.requireNonNull(later).answer().await();
+    }
+
+    @Override
+    public void endWait() {
+      Objects.requireNonNull(later).endWait().run();
     }
 
     @Override
@@ -374,7 +393,7 @@ final class KafkaConnection {
     }
 
     @Override
-    public void fail(Exception reason) {
+    public void fail(Throwable reason) {
       LOG.debug(
           "a request cannot be answered: client={} reason={}", wire.client(), reason.toString());
       counts().failures().increment();

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The requests of a connection that are not answered yet while the next ones are read. A thread of
  * its own waits for the oldest answer, writes it, and goes on to the next. It begins with the first
- * request, since most connections never have one. So answers leave in the order of the requests.
+ * request, since many connections never have one. So answers leave in the order of the requests.
  *
  * <p>Thread-safe, but only one thread, the reader of the connection, adds requests and waits here.
  */
@@ -39,11 +39,14 @@ final class PendingAnswers {
     /** Waits for the answer. */
     Reply await() throws InterruptedException;
 
+    /** Ends a wait that the answer can do without. Called beside the other methods. */
+    void endWait();
+
     /** Writes the answer. */
     void write(Reply reply) throws IOException;
 
     /** Ends the connection, as no further answer can be understood. */
-    void fail(Exception reason);
+    void fail(Throwable reason);
 
     /** Notes that the request is over, whether it was answered or not. */
     @Override
@@ -72,6 +75,20 @@ final class PendingAnswers {
       }
     } finally {
       lock.unlock();
+    }
+  }
+
+  /** Lets the oldest request answer as soon as it can. A fetch that waits is always the oldest. */
+  void endWait() {
+    Waiting oldest;
+    lock.lock();
+    try {
+      oldest = waiting.peek();
+    } finally {
+      lock.unlock();
+    }
+    if (oldest != null) {
+      oldest.endWait();
     }
   }
 
@@ -166,7 +183,7 @@ final class PendingAnswers {
       return true;
     } catch (IOException | InterruptedException e) {
       request.fail(e);
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) { // the reader would wait for this thread for ever
       LOG.error("a request was not answered", e);
       request.fail(e);
     }

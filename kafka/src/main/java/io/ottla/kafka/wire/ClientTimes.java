@@ -13,6 +13,7 @@ public final class ClientTimes {
   private volatile long idleSince = NOT;
   private volatile long requestSince = NOT;
   private volatile long pieceSince = NOT;
+  private volatile long answeredAt = now();
 
   private static long now() {
     return System.nanoTime() | 1; // never NOT
@@ -46,12 +47,15 @@ public final class ClientTimes {
 
   /** Notes that the client has taken an answer, or never will. */
   void answerEnds() {
+    answeredAt = now();
     pieceSince = NOT;
   }
 
-  /** The time since which no request has come; zero while there is one. */
+  /** The time since which no request has come and no answer has left; zero while one comes. */
   public Duration idle() {
-    return since(idleSince);
+    Duration noRequest = since(idleSince);
+    Duration noAnswer = since(answeredAt);
+    return noRequest.compareTo(noAnswer) < 0 ? noRequest : noAnswer;
   }
 
   /** The time for which a request has been arriving. */

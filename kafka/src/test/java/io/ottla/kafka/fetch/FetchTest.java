@@ -280,7 +280,10 @@ class FetchTest {
   private FetchResponseData ask(int version, FetchRequestData request, Topic topic)
       throws InterruptedException {
     Call<FetchRequestData> call = topics.call(version, request, topics.leader(topic, 0).brokerId());
-    return ServedTopics.body(fetch.handle(call), FetchResponseData.class);
+    Reply reply = fetch.handle(call);
+    return ServedTopics.body(
+        reply instanceof Reply.Pending later ? later.answer().await() : reply,
+        FetchResponseData.class);
   }
 
   private static PartitionData only(FetchResponseData answer) {

@@ -73,7 +73,7 @@ class EveryApiTest {
     Client client =
         new Client("test", InetAddress.getLoopbackAddress(), caller, cluster.useCases(rights));
     Reply reply = api.handler().handle(new Call<>(version, body, cluster.seat(), client));
-    if (reply instanceof Reply.Pending(Reply.Later later)) {
+    if (reply instanceof Reply.Pending(Reply.Later later, _)) {
       reply = later.await();
     }
     if (reply instanceof Reply.Ready(ApiMessage answer, Runnable written)) {

@@ -222,6 +222,19 @@ class KafkaConnectionTest {
   }
 
   @Test
+  void anErrorInALaterAnswerEndsTheConnection() {
+    Reply.Later fails =
+        () -> {
+          throw new OutOfMemoryError("made by a test");
+        };
+    Api<?> produce = Api.of(ApiKeys.PRODUCE, 3, 9, Api.LARGE, _ -> new Reply.Pending(fails));
+    try (TestService service = new TestService(List.of(produce))) {
+      assertThat(service.answerTo(produce((short) 1, 1))).isEmpty();
+      assertThat(service.memory.takenBytes()).isZero();
+    }
+  }
+
+  @Test
   void aLastAnswerIsWrittenAndEndsTheConnection() {
     Api<?> heartbeat =
         Api.of(

@@ -52,6 +52,33 @@ class KafkaServerTest {
   }
 
   @Test
+  void aClientThatWaitsForItsAnswerIsNotSilent() throws Exception {
+    var begun = new CountDownLatch(1);
+    var records = new CountDownLatch(1);
+    Reply.Later later =
+        () -> {
+          begun.countDown();
+          records.await();
+          return new Reply.Ready(new FetchResponseData());
+        };
+    Api<?> fetch = Api.of(ApiKeys.FETCH, 4, 12, Api.SMALL, _ -> new Reply.Pending(later));
+    byte[] request = messages.request(ApiKeys.FETCH, (short) 12, 1);
+    var limits = new KafkaServer.Limits(Duration.ofSeconds(3), LONG, LONG);
+    try (TestService service = new TestService(List.of(fetch), limits);
+        Socket waiting = connect(service.listen())) {
+      waiting.getOutputStream().write(request);
+      begun.await();
+      try (Socket silent = connect(service.listen())) {
+        assertThat(silent.getInputStream().read()).isEqualTo(-1);
+      }
+
+      records.countDown();
+
+      assertThat(waiting.getInputStream().read()).as("the first byte of an answer").isZero();
+    }
+  }
+
+  @Test
   void aClientThatSendsHalfARequestIsDisconnected() throws IOException {
     try (TestService service = patient(LONG, SOON, LONG);
         Socket client = connect(service.listen())) {
