@@ -258,6 +258,7 @@ class ClientIT {
     OttlaConsumer worker = new OttlaConsumer(config().build());
     Thread working = new Thread(() -> ClientGuide.work(worker));
     working.start();
+    Awaitility.await("the worker's group").until(() -> api.get("/group/" + group).status() == 200);
     // A wakeup ends the loop at once, so it comes after the loop has committed both records.
     Awaitility.await().untilAsserted(() -> assertThat(committed(group, "orders")).contains(2L));
     worker.wakeup();
