@@ -13,7 +13,6 @@ import java.net.ProxySelector;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.net.http.HttpClient;
-import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublisher;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -38,7 +37,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -56,12 +54,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Transport implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(Transport.class.getName());
-  private static final int UNAVAILABLE = 503;
-  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
-
-  /** The time for a node of several. The next one is asked after it. */
-  private static final Duration CONNECT_TIMEOUT_OF_NODE = Duration.ofSeconds(2);
-
   private static final Duration CLOSE_TIMEOUT = Duration.ofMillis(500);
 
   /** The punctuation at the end of some of Java's own messages. */
@@ -73,14 +65,11 @@ public final class Transport implements AutoCloseable {
   /** The URLs of the deployment's nodes; any of them can answer. */
   private final List<String> urls;
 
-  /** The index of the URL that answered last. */
-  private final AtomicInteger current = new AtomicInteger();
-
   /** The {@code Authorization} header of every request; null if there are no credentials. */
   private final @Nullable String authorization;
 
   private final ExecutorService threads;
-  private final HttpClient client;
+  private final Failover failover;
 
   private final @Nullable RequestListener listener;
 
@@ -113,16 +102,13 @@ public final class Transport implements AutoCloseable {
               return thread;
             });
     HttpClient.Builder builder =
-        HttpClient.newBuilder()
-            .version(HttpClient.Version.HTTP_1_1)
-            .connectTimeout(urls.size() == 1 ? CONNECT_TIMEOUT : CONNECT_TIMEOUT_OF_NODE)
-            .executor(threads);
+        HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).executor(threads);
     if (!"https".equalsIgnoreCase(url.getScheme())) {
       builder.sslContext(trustingNobody()).sslParameters(new SSLParameters());
     } else if (server.certificates() != null || server.clientCertificate() != null) {
       builder.sslContext(contextOf(server));
     }
-    this.client = builder.build();
+    this.failover = new Failover(urls, builder);
   }
 
   private static void checkName(URI url) {
@@ -222,7 +208,8 @@ public final class Transport implements AutoCloseable {
   @SuppressWarnings("FutureReturnValueIgnored") // whatever happens there completes the result
   public CompletableFuture<Response> sendAsync(Request request) {
     long startNanos = System.nanoTime();
-    CompletableFuture<HttpResponse<byte[]>> exchange = exchange(request);
+    CompletableFuture<HttpResponse<byte[]>> exchange =
+        exchange(request, failover.first(request.timeout()));
     CompletableFuture<Response> result = new CompletableFuture<>();
     exchange.whenComplete(
         (response, failure) -> {
@@ -278,42 +265,24 @@ public final class Transport implements AutoCloseable {
   }
 
   private HttpResponse<InputStream> sendNow(Request request, HttpRequest.Builder head) {
-    for (int tried = 1; ; tried++) {
-      int at = current.get();
+    Failover.Attempt attempt = failover.first(request.timeout());
+    while (true) {
       try {
+        head.uri(reachable(attempt.url() + request.target()));
         HttpResponse<InputStream> response =
-            client.send(
-                head.uri(reachable(urls.get(at) + request.target())).build(),
-                BodyHandlers.ofInputStream());
-        answered(at, response.statusCode());
+            attempt.client().send(head.build(), BodyHandlers.ofInputStream());
+        attempt.answered(response.statusCode());
         return response;
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw OttlaException.noAnswer("interrupted", "Interrupted while waiting for an answer.", e);
       } catch (IOException e) {
-        moveOn(at);
-        if (tried >= urls.size() || !isUnsent(e)) {
+        attempt = attempt.failed(e);
+        if (attempt == null) {
           throw failure(e, request);
         }
       }
     }
-  }
-
-  /** Lets the next request go to the next node, unless another thread has seen to it already. */
-  private void moveOn(int from) {
-    current.compareAndSet(from, (from + 1) % urls.size());
-  }
-
-  private void answered(int by, int status) {
-    if (status == UNAVAILABLE) {
-      moveOn(by);
-    }
-  }
-
-  /** Returns whether a request has failed before anything of it was sent. */
-  private static boolean isUnsent(Throwable failure) {
-    return cause(failure) instanceof ConnectException
-        || cause(failure) instanceof HttpConnectTimeoutException;
   }
 
   private Response whole(Request request, HttpResponse<InputStream> response) {
@@ -343,22 +312,18 @@ public final class Transport implements AutoCloseable {
     }
   }
 
-  private CompletableFuture<HttpResponse<byte[]>> exchange(Request request) {
-    return exchange(request, 1);
-  }
-
-  /** Sends the request to the current node, and to the next one if nothing could be sent. */
-  private CompletableFuture<HttpResponse<byte[]>> exchange(Request request, int tried) {
+  /** Makes an attempt, and the next one if nothing could be sent. */
+  private CompletableFuture<HttpResponse<byte[]>> exchange(
+      Request request, Failover.Attempt attempt) {
     BodyPublisher body =
         request.body() == null
             ? BodyPublishers.noBody()
             : new SentOnce(BodyPublishers.ofByteArray(request.body()));
-    int at = current.get();
     HttpRequest.Builder head = head(request, body).timeout(request.timeout());
     CompletableFuture<HttpResponse<byte[]>> sent;
     try {
-      head.uri(reachable(urls.get(at) + request.target()));
-      sent = client.sendAsync(head.build(), BodyHandlers.ofByteArray());
+      head.uri(reachable(attempt.url() + request.target()));
+      sent = attempt.client().sendAsync(head.build(), BodyHandlers.ofByteArray());
     } catch (ConnectException e) {
       sent = CompletableFuture.failedFuture(e);
     } catch (RejectedExecutionException e) {
@@ -369,15 +334,15 @@ public final class Transport implements AutoCloseable {
     }
     return sent.thenApply(
             response -> {
-              answered(at, response.statusCode());
+              attempt.answered(response.statusCode());
               return response;
             })
         .exceptionallyCompose(
             failure -> {
-              moveOn(at);
-              return tried < urls.size() && isUnsent(failure)
-                  ? exchange(request, tried + 1)
-                  : CompletableFuture.failedFuture(failure);
+              Failover.Attempt next = attempt.failed(cause(failure));
+              return next == null
+                  ? CompletableFuture.failedFuture(failure)
+                  : exchange(request, next);
             });
   }
 
@@ -488,8 +453,9 @@ public final class Transport implements AutoCloseable {
    */
   @Override
   public void close() {
-    if (client instanceof AutoCloseable closeable) {
-      Thread closing = new Thread(() -> close(closeable), "ottla-http-close");
+    List<HttpClient> clients = failover.clients();
+    if (clients.get(0) instanceof AutoCloseable) {
+      Thread closing = new Thread(() -> clients.forEach(Transport::close), "ottla-http-close");
       closing.setDaemon(true);
       closing.start();
       try {
@@ -501,9 +467,9 @@ public final class Transport implements AutoCloseable {
     threads.shutdown();
   }
 
-  private static void close(AutoCloseable closeable) {
+  private static void close(HttpClient client) {
     try {
-      closeable.close();
+      ((AutoCloseable) client).close();
     } catch (Exception e) {
       throw new IllegalStateException(e); // it declares none
     }

@@ -4,16 +4,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsParameters;
 import com.sun.net.httpserver.HttpsServer;
 import io.ottla.client.OttlaException;
 import io.ottla.client.ServerAddress;
+import io.ottla.testkit.LoadPause;
+import java.io.ByteArrayInputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
@@ -23,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A server whose certificate is for localhost, and for no address. */
-class UntrustedServerTest {
+class TlsServerTest {
   private static final String PASSWORD = "password";
 
   @TempDir private static Path directory;
@@ -31,6 +38,9 @@ class UntrustedServerTest {
   private static KeyStore store;
   private static Path certificate;
 
+  private final ExecutorService threads = Executors.newCachedThreadPool();
+  private final AtomicInteger handshakes = new AtomicInteger();
+  private volatile Duration handshakeDelay = Duration.ZERO;
   private HttpsServer server;
 
   @BeforeAll
@@ -58,13 +68,34 @@ class UntrustedServerTest {
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(keys.getKeyManagers(), null, null);
     server = HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    server.setHttpsConfigurator(new HttpsConfigurator(context));
+    server.setHttpsConfigurator(
+        new HttpsConfigurator(context) {
+          @Override
+          public void configure(HttpsParameters parameters) {
+            handshakes.incrementAndGet();
+            try {
+              LoadPause.pause(handshakeDelay); // the pace of a slow line
+            } catch (InterruptedException e) {
+              Thread.currentThread().interrupt();
+            }
+            super.configure(parameters);
+          }
+        });
+    server.setExecutor(threads);
+    server.createContext(
+        "/",
+        exchange -> {
+          exchange.getRequestBody().readAllBytes();
+          exchange.sendResponseHeaders(204, -1);
+          exchange.close();
+        });
     server.start();
   }
 
   @AfterEach
   void stop() {
     server.stop(0);
+    threads.shutdown();
   }
 
   private ServerAddress server(String host) {
@@ -80,6 +111,33 @@ class UntrustedServerTest {
           .hasFieldOrPropertyWithValue("retriable", false)
           .hasMessageContaining("ServerAddress.withCertificates")
           .hasMessageNotContaining("PKIX");
+    }
+  }
+
+  /** Returns two nodes whose handshakes take longer than the time that a node gets at first. */
+  private Transport toSlowNodes() {
+    handshakeDelay = Duration.ofMillis(2_500);
+    ServerAddress node = server("localhost");
+    return new Transport(ServerAddress.of(node + "," + node).withCertificates(certificate));
+  }
+
+  @Test
+  void nodesWithSlowHandshakesAreReachedAndTheConnectionIsKept() {
+    try (Transport transport = toSlowNodes()) {
+      assertThat(transport.send(Request.get("cluster")).status()).isEqualTo(204);
+      int before = handshakes.get();
+
+      assertThat(transport.send(Request.get("cluster")).status()).isEqualTo(204);
+      assertThat(handshakes).hasValue(before);
+    }
+  }
+
+  @Test
+  void anUploadReachesNodesWithSlowHandshakes() {
+    try (Transport transport = toSlowNodes()) {
+      var body = new ByteArrayInputStream(new byte[10]);
+
+      assertThat(transport.upload(Request.post("events"), body).status()).isEqualTo(204);
     }
   }
 
