@@ -9,6 +9,8 @@ import io.ottla.broker.store.PartitionId;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -36,20 +38,61 @@ public final class LeaderWait {
    */
   public static <T> Answer<T> in(ServingCluster cluster, Supplier<Answer<T>> ask) {
     Answer<T> answer = ask.get();
-    if (!hasNoLeader(answer)) {
-      return answer;
-    }
+    return isRefused(answer, RefusalCode.NO_LEADER)
+        ? repeat(cluster, ask, last -> isRefused(last, RefusalCode.NO_LEADER), System.nanoTime())
+        : answer;
+  }
+
+  /**
+   * Repeats a request of several decisions while it loses its coordinator on the way. The request
+   * must be safe to repeat after any of its steps. The time counts from the first attempt, so one
+   * that has waited for a leader in vain is not repeated.
+   *
+   * @param mayRepeat asked after each such refusal
+   * @return the first answer that is neither {@code NO_LEADER} nor {@code COORDINATOR_CHANGED}, or
+   *     the last answer
+   */
+  public static <T> Answer<T> acrossCoordinators(
+      ServingCluster cluster, Supplier<Answer<T>> ask, BooleanSupplier mayRepeat) {
     long startNanos = System.nanoTime();
+    Predicate<Answer<T>> isLost =
+        last ->
+            (isRefused(last, RefusalCode.NO_LEADER)
+                    || isRefused(last, RefusalCode.COORDINATOR_CHANGED))
+                && mayRepeat.getAsBoolean();
+    Answer<T> answer = ask.get();
+    return isLost.test(answer) && hasTime(startNanos)
+        ? repeat(cluster, ask, isLost, startNanos)
+        : answer;
+  }
+
+  private static <T> Answer<T> repeat(
+      ServingCluster cluster,
+      Supplier<Answer<T>> ask,
+      Predicate<Answer<T>> needsRepeat,
+      long startNanos) {
     try (Waiter waiter = register(cluster)) {
-      answer = ask.get();
-      while (hasNoLeader(answer) && System.nanoTime() - startNanos < PATIENCE.toNanos()) {
-        waiter.await(LOOK_EVERY.toNanos());
+      Answer<T> answer = ask.get();
+      while (needsRepeat.test(answer) && hasTime(startNanos) && pause(waiter)) {
         answer = ask.get();
       }
+      return answer;
+    }
+  }
+
+  private static boolean hasTime(long startNanos) {
+    return System.nanoTime() - startNanos < PATIENCE.toNanos();
+  }
+
+  /** Pauses before the next attempt. Returns false if the thread was interrupted. */
+  private static boolean pause(Waiter waiter) {
+    try {
+      waiter.await(LOOK_EVERY.toNanos());
+      return true;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+      return false;
     }
-    return answer;
   }
 
   /** Registers a waiter that changes of leadership wake; the caller closes it. */
@@ -57,8 +100,7 @@ public final class LeaderWait {
     return cluster.waiters().register(List.of(NOBODY));
   }
 
-  private static boolean hasNoLeader(Answer<?> answer) {
-    return answer instanceof Answer.Refused<?>(Refusal refusal)
-        && refusal.code() == RefusalCode.NO_LEADER;
+  private static boolean isRefused(Answer<?> answer, RefusalCode code) {
+    return answer instanceof Answer.Refused<?>(Refusal refusal) && refusal.code() == code;
   }
 }

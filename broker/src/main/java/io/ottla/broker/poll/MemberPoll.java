@@ -125,9 +125,16 @@ public final class MemberPoll implements AutoCloseable {
 
   /**
    * Begins a poll that reads nothing. The member's partitions get their first offsets. A partition
-   * that starts at its end or at a time also gets a commit there.
+   * that starts at its end or at a time also gets a commit there. If the coordinator changes on the
+   * way, the poll begins again with the next one.
    */
   public static Answer<Granted<PollPlan>> plan(
+      Found found, CoordinatorRunner runner, GroupRequest.Poll request) {
+    return LeaderWait.acrossCoordinators(
+        found.cluster(), () -> planOnce(found, runner, request), () -> true);
+  }
+
+  private static Answer<Granted<PollPlan>> planOnce(
       Found found, CoordinatorRunner runner, GroupRequest.Poll request) {
     return runner
         .decide(s -> s.coordinator().poll(request, s.topics(), s.bounds(), s.nowMs()))

@@ -5,12 +5,14 @@ import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.coordinate.CoordinatorRunner;
 import io.ottla.broker.coordinate.GroupCoordinators;
+import io.ottla.broker.coordinate.LeaderWait;
 import io.ottla.broker.poll.PollingConsumers.Polling;
 import io.ottla.broker.read.BatchReader;
 import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.metrics.Histogram;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Gives a consumer its next events, and creates the consumer if necessary. Waits until there is an
@@ -67,7 +69,22 @@ public final class PollEvents {
     return consumers.with(request, polling -> poll(polling, request, caller));
   }
 
+  /**
+   * Polls, and begins again if the coordinator goes before the delivery. A poll that has waited for
+   * events is refused instead: a new beginning could supersede a newer poll of its consumer.
+   */
   private Answer<PollResult> poll(Polling polling, PollRequest request, Caller caller) {
+    AtomicBoolean hasWaited = new AtomicBoolean();
+    Caller noted =
+        end -> {
+          hasWaited.set(true);
+          caller.whenGone(end);
+        };
+    return LeaderWait.acrossCoordinators(
+        polling.found().cluster(), () -> pollOnce(polling, request, noted), () -> !hasWaited.get());
+  }
+
+  private Answer<PollResult> pollOnce(Polling polling, PollRequest request, Caller caller) {
     long startNanos = System.nanoTime();
     CoordinatorRunner runner =
         coordinators.of(polling.found().cluster(), polling.found().consumer().group());

@@ -18,9 +18,11 @@ import io.ottla.replication.group.ReplicationGroup;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 
 /** The one cluster, of one broker, of a deployment; its data group fails when it is told to. */
@@ -28,6 +30,9 @@ final class FaultyDirectory implements TopicDirectory, AutoCloseable {
   private final TestDeployment deployment;
   private final AtomicReference<Fault> next = new AtomicReference<>(Fault.NONE);
   private final FaultyCluster cluster;
+
+  /** The number of times that a thread still asks for the leader, until it is told of none. */
+  private final Map<Thread, Integer> untilNoLeader = new ConcurrentHashMap<>();
 
   /** What becomes of the next entry. */
   enum Fault {
@@ -60,6 +65,16 @@ final class FaultyDirectory implements TopicDirectory, AutoCloseable {
     next.set(fault);
   }
 
+  /** Tells this thread once that there is no leader, when it asks for the {@code nth} time. */
+  void hideLeader(int nth) {
+    untilNoLeader.put(Thread.currentThread(), nth);
+  }
+
+  /** Returns whether this thread was told so, and ends that fault. */
+  boolean hasHiddenLeader() {
+    return untilNoLeader.remove(Thread.currentThread()) <= 0;
+  }
+
   private final class FaultyReplication implements ReplicationGroup {
     private final ReplicationGroup real;
 
@@ -74,7 +89,8 @@ final class FaultyDirectory implements TopicDirectory, AutoCloseable {
 
     @Override
     public Optional<Leadership> leadership() {
-      return real.leadership();
+      Integer left = untilNoLeader.computeIfPresent(Thread.currentThread(), (_, n) -> n - 1);
+      return left != null && left == 0 ? Optional.empty() : real.leadership();
     }
 
     @Override
