@@ -335,6 +335,11 @@ public final class Cluster implements ServingCluster {
     return !isSpread() || network.proveLeaders(System.nanoTime() - age.toNanos(), PROOF_LIMIT);
   }
 
+  @Override
+  public boolean isLedElsewhere() {
+    return context.nodes().filter(Nodes::isLedByAnother).isPresent();
+  }
+
   /**
    * Returns whether there is a view to show. Where the cluster is not led, it lags a little behind.
    */

@@ -293,6 +293,11 @@ public final class Nodes implements AutoCloseable {
     return group().leadingNode();
   }
 
+  /** Returns whether another node leads the deployment, as far as this one knows. */
+  public boolean isLedByAnother() {
+    return leadingNode().orElse(id()) != id();
+  }
+
   /**
    * What is known of a node.
    *

@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * Delivers shares of one topic to their data groups until each share is settled or the time is
  * over. A share that was certainly not appended is sent again if its partition lacks a leader or
  * does not exist yet. A share that may have been appended is sent again only if it has a claim,
- * which makes a retry safe. Used once, by the request's thread.
+ * which makes a retry safe. Nothing is sent again once another node leads. Used once, by the
+ * request's thread.
  */
 final class Delivery {
   private static final long FIRST_PAUSE_NANOS = 2_000_000;
@@ -131,7 +132,7 @@ final class Delivery {
 
   /**
    * Sends the shares that are due, all at once, and waits for their outcomes. Returns whether some
-   * are to be sent again and there is time left.
+   * are to be sent again, there is time left, and this node may still get their leaders.
    */
   private boolean sendAndAwait() {
     send();
@@ -142,7 +143,10 @@ final class Delivery {
         again |= isToSend(k);
       }
     }
-    return again && System.nanoTime() < deadlineNanos && !Thread.currentThread().isInterrupted();
+    return again
+        && System.nanoTime() < deadlineNanos
+        && !Thread.currentThread().isInterrupted()
+        && !cluster.isLedElsewhere();
   }
 
   /**

@@ -53,6 +53,11 @@ public interface ServingCluster {
     return true;
   }
 
+  /** Returns whether another node is known to lead, so that waiting for leaders here is in vain. */
+  default boolean isLedElsewhere() {
+    return false;
+  }
+
   /** Returns the data groups, number 1 first. */
   List<? extends DataGroup> dataGroups();
 

@@ -128,15 +128,18 @@ class MachinesIT {
       return Awaitility.await()
           .atMost(LONG)
           .ignoreExceptions()
-          .until(
-              () ->
-                  admin.listNodes().stream()
-                      .filter(node -> !node.leading() && node.state().equals("up"))
-                      .map(NodeDescription::url)
-                      .findFirst(),
-              Optional::isPresent)
+          .until(() -> follower(admin.listNodes()), Optional::isPresent)
           .orElseThrow();
     }
+  }
+
+  /** Returns none before the first election, which any node may win. */
+  private static Optional<String> follower(List<NodeDescription> nodes) {
+    return nodes.stream()
+        .filter(node -> !node.leading() && node.state().equals("up"))
+        .map(NodeDescription::url)
+        .findFirst()
+        .filter(_ -> nodes.stream().anyMatch(NodeDescription::leading));
   }
 
   private static void awaitSuccess(ShellSession shell, String command) {

@@ -122,7 +122,21 @@ public final class Relay implements AutoCloseable {
    */
   public boolean pass(RequestHead head, ArrivingBody body, Client client, ClientWatch clientWatch)
       throws ProblemException, InterruptedException {
-    byte @Nullable [] kept = keep(body, client);
+    return pass(head, body, keep(body, client), client, clientWatch);
+  }
+
+  /**
+   * Passes a request on as the other method does.
+   *
+   * @param kept the whole body as it was sent; null if nothing of it has been read
+   */
+  public boolean pass(
+      RequestHead head,
+      ArrivingBody body,
+      byte @Nullable [] kept,
+      Client client,
+      ClientWatch clientWatch)
+      throws ProblemException, InterruptedException {
     long startNanos = System.nanoTime();
     AtomicReference<@Nullable Upstream> current = new AtomicReference<>();
     if (kept != null) {

@@ -185,20 +185,20 @@ final class Dispatcher {
       Arriving arriving = new Arriving(body, whole, watch);
       Answerer answerer = role.answererOf(request, routes);
       Reply reply;
-      if (answerer == Answerer.OTHER_NODE) {
-        checkArrived(client);
-        try {
+      try {
+        if (answerer == Answerer.OTHER_NODE) {
+          checkArrived(client);
           return role.pass(request, body, client, watch, stopping);
-        } catch (ProblemException e) {
-          reply = NodeRole.refusal(e.problem(), client);
         }
-      } else if (answerer == Answerer.THIS_LEADER && !role.awaitGroups(request)) {
-        reply = NodeRole.refusal(Relay.notLeading(), client);
-      } else {
-        reply = answer(request, client, arriving, memory);
-        if (answerer == Answerer.THIS_LEADER) {
-          reply = role.proven(request, reply, client);
+        reply =
+            answerer == Answerer.THIS_LEADER
+                ? answerAsLeader(request, client, arriving, memory)
+                : answer(request, client, arriving, memory);
+        if (role.isForNextLeader(reply) && arriving.isKeptAsSent(request)) {
+          return role.passLate(request, body, whole.bytes(), client, watch, stopping);
         }
+      } catch (ProblemException e) {
+        reply = NodeRole.refusal(e.problem(), client);
       }
       reply = identified(reply, request);
       checkArrived(client);
@@ -232,6 +232,14 @@ final class Dispatcher {
       admission.left(client);
       inFlight.decrementAndGet();
     }
+  }
+
+  private Reply answerAsLeader(
+      RequestHead request, Client client, Arriving arriving, RequestMemory memory)
+      throws InterruptedException {
+    return role.awaitGroups(request)
+        ? role.proven(request, answer(request, client, arriving, memory), client)
+        : NodeRole.refusal(Relay.notLeading(), client);
   }
 
   private void stream(
@@ -328,6 +336,14 @@ final class Dispatcher {
       this.body = body;
       this.whole = whole;
       this.watch = watch;
+    }
+
+    /** Returns whether the request was handled, and its body is still there, byte for byte. */
+    private boolean isKeptAsSent(RequestHead request) {
+      return read != null
+          && whole.lengthBytes() == body.promisedBytes()
+          && whole.lengthBytes() == whole.bytes().length
+          && !request.headers().contains(HeaderNames.CONTENT_ENCODING);
     }
   }
 

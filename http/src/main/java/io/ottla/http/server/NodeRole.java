@@ -1,6 +1,7 @@
 package io.ottla.http.server;
 
 import io.helidon.webserver.ConnectionContext;
+import io.ottla.broker.answer.Appended;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.http.body.ArrivingBody;
 import io.ottla.http.body.CountedInput;
@@ -18,6 +19,7 @@ import io.ottla.http.request.Route;
 import io.ottla.http.server.RouteTable.Match;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -137,12 +139,51 @@ final class NodeRole {
   boolean pass(
       RequestHead request, ArrivingBody body, Client client, ClientWatch watch, boolean isStopping)
       throws ProblemException, InterruptedException {
+    return relayFor(request, client, isStopping).pass(request, body, client, watch);
+  }
+
+  /**
+   * Passes on a request whose body this node has read, as {@link #pass} does. A request that came
+   * from another node goes back to that one.
+   *
+   * @param sent the whole body as it was sent
+   */
+  boolean passLate(
+      RequestHead request,
+      ArrivingBody body,
+      byte[] sent,
+      Client client,
+      ClientWatch watch,
+      boolean isStopping)
+      throws ProblemException, InterruptedException {
+    return relayFor(request, client, isStopping).pass(request, body, sent, client, watch);
+  }
+
+  private Relay relayFor(RequestHead request, Client client, boolean isStopping)
+      throws ProblemException {
     Relay now = relay;
     if (now == null || isStopping || CountedInput.isPassed(client.connection())) {
       throw new ProblemException(Relay.notLeading());
     }
     hosts.check(request.host(), new RequestHeaders(request.headers()));
-    return now.pass(request, body, client, watch);
+    return now;
+  }
+
+  /**
+   * Returns whether a publish was refused because this node has lost the lead meanwhile. None of
+   * its events is appended, so the next leading node may be asked.
+   */
+  boolean isForNextLeader(Reply reply) {
+    Relay now = relay;
+    return now != null
+        && reply.problem().filter(NodeRole::foundNoLeader).isPresent()
+        && !now.leadsHere();
+  }
+
+  private static boolean foundNoLeader(Problem problem) {
+    return problem.code().equals(Relay.notLeading().code())
+        && problem.appended().equals(Optional.of(Appended.NO))
+        && !problem.mayHaveAppended();
   }
 
   /** Returns the answer to a request that was neither handled here nor answered elsewhere. */

@@ -97,10 +97,19 @@ class MovingLeadTest {
     until(() -> List.of(204, 404).contains(leader().delete(path).status()));
   }
 
-  private static Socket begin(int node, String head) throws IOException {
+  private static Socket connect(int node) throws IOException {
     Socket socket = new Socket(InetAddress.getLoopbackAddress(), nodes.port(node));
     socket.setSoTimeout((int) ServedNodes.PATIENCE.toMillis());
-    send(socket, head + "\r\nHost: localhost\r\nConnection: close\r\n\r\n");
+    return socket;
+  }
+
+  private static String head(String firstLines) {
+    return firstLines + "\r\nHost: localhost\r\nConnection: close\r\n\r\n";
+  }
+
+  private static Socket begin(int node, String firstLines) throws IOException {
+    Socket socket = connect(node);
+    send(socket, head(firstLines));
     return socket;
   }
 
@@ -249,6 +258,41 @@ class MovingLeadTest {
     until(() -> cluster(other, "z").map(Cluster::id).equals(again));
     delete("/cluster/z");
     delete("/cluster/blocked");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aPublishFollowsTheLeadWhenTheLeadingNodesBrokerCrashes(boolean isPassedOn) throws Exception {
+    String topic = "followed-" + isPassedOn;
+    createTopic("c1", topic);
+    publish("c1", topic);
+    int before = count(topic);
+    int first = nodes.leading();
+    String event = "{\"cluster\":\"c1\",\"topic\":\"%s\",\"value\":1}".formatted(topic);
+    String broker = "/cluster/c1/brokers/" + first;
+    Cluster c1 = cluster(first, "c1").orElseThrow();
+
+    String answer;
+    try (Socket socket = connect(isPassedOn ? first % 3 + 1 : first)) {
+      var stop =
+          CompletableFuture.supplyAsync(
+              () -> nodes.api(first).post(broker + "/stop", "{\"mode\":\"crash\"}"),
+              Thread::startVirtualThread);
+      // The node needs a moment to notice this, and then hands over the lead.
+      await()
+          .atMost(ServedNodes.PATIENCE)
+          .pollInterval(Duration.ofMillis(1))
+          .until(() -> c1.dataGroups().stream().allMatch(group -> group.ledHere().isEmpty()));
+      // In one piece, as curl sends it. A node passes on again only what it has kept.
+      send(socket, head("POST /events HTTP/1.1\r\nContent-Length: " + event.length()) + event);
+      answer = answer(socket);
+      stop.get().ok(200);
+    } finally {
+      until(() -> leader().post(broker + "/start", "{}").status() == 200);
+    }
+
+    assertThat(answer).startsWith("HTTP/1.1 201");
+    assertThat(count(topic)).isEqualTo(before + 1);
   }
 
   private static void inTheWay(int node, String logDirectory) throws IOException {
