@@ -282,7 +282,7 @@ class MovingLeadTest {
       await()
           .atMost(ServedNodes.PATIENCE)
           .pollInterval(Duration.ofMillis(1))
-          .until(() -> c1.dataGroups().stream().allMatch(group -> group.ledHere().isEmpty()));
+          .until(() -> leadsNothing(c1));
       // In one piece, as curl sends it. A node passes on again only what it has kept.
       send(socket, head("POST /events HTTP/1.1\r\nContent-Length: " + event.length()) + event);
       answer = answer(socket);
@@ -293,6 +293,10 @@ class MovingLeadTest {
 
     assertThat(answer).startsWith("HTTP/1.1 201");
     assertThat(count(topic)).isEqualTo(before + 1);
+  }
+
+  private static boolean leadsNothing(Cluster cluster) {
+    return cluster.dataGroups().stream().allMatch(g -> g.replication().leadership().isEmpty());
   }
 
   private static void inTheWay(int node, String logDirectory) throws IOException {
