@@ -1,6 +1,10 @@
 package io.ottla.testkit;
 
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -29,6 +33,15 @@ public record PackagedServer(Path target) {
         + System.getProperty("path.separator")
         + target.resolve("lib")
         + "/*";
+  }
+
+  /** Returns the jars with Ottla's own classes. */
+  public List<Path> ownJars() throws IOException {
+    List<Path> jars = new ArrayList<>(List.of(target.resolve("ottla-server.jar")));
+    try (DirectoryStream<Path> own = Files.newDirectoryStream(target.resolve("lib"), "ottla-*")) {
+      own.forEach(jars::add);
+    }
+    return jars;
   }
 
   /**

@@ -3,6 +3,7 @@ package io.ottla.torture;
 import io.ottla.torture.clock.WallClock;
 import io.ottla.torture.history.Anomaly;
 import io.ottla.torture.load.Workload;
+import io.ottla.torture.run.AttackedServer;
 import io.ottla.torture.run.Run;
 import io.ottla.torture.run.Workspace;
 import java.io.IOException;
@@ -43,7 +44,7 @@ public final class ClockAttack {
   /** Runs the attack to its end and adds every anomaly to the run's findings. */
   public void attack() throws IOException, InterruptedException {
     try (Workspace workspace = run.workspace()) {
-      WallClock clock = WallClock.create(workspace.directory());
+      WallClock clock = WallClock.create(AttackedServer.packaged(), workspace.directory());
       LoadedServer loaded =
           LoadedServer.start(run, workspace, Workload.Size.normal(), List.of(clock.jvmOption()));
       try {

@@ -1,5 +1,6 @@
 package io.ottla.torture.clock;
 
+import io.ottla.testkit.PackagedServer;
 import io.ottla.torture.run.AgentJar;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,26 +15,32 @@ import java.util.stream.Collectors;
  * the clock. One owner.
  */
 public final class WallClock {
+  private final Path directory;
   private final Path agent;
   private final Path shift;
 
-  private WallClock(Path agent, Path shift) {
-    this.agent = agent;
-    this.shift = shift;
+  private WallClock(Path directory) {
+    this.directory = directory;
+    this.agent = directory.resolve("clock-agent.jar");
+    this.shift = directory.resolve(ClockAgent.SHIFT);
   }
 
-  /** Writes an agent into a directory. The clock is not shifted yet. */
-  public static WallClock create(Path directory) throws IOException {
-    Path agent = directory.resolve("clock-agent.jar");
-    AgentJar.write(agent, ClockAgent.class, ShiftedClock.class);
-    WallClock clock = new WallClock(agent, directory.resolve("clock-shift"));
+  /** Writes an agent for a server into a directory. The clock is not shifted yet. */
+  public static WallClock create(PackagedServer server, Path directory) throws IOException {
+    WallClock clock = new WallClock(directory);
+    AgentJar.write(clock.agent, ClockAgent.class, ShiftedClock.class);
+    ClockReaders.write(server, directory.resolve(ClockAgent.CLASSES));
     clock.shiftBy(Duration.ZERO);
     return clock;
   }
 
-  /** Returns the option with which Java starts a server with this clock. */
+  /**
+   * Returns the option with which Java starts a server with this clock. It is what {@code
+   * -javaagent} stands for, less a change of the modules, which would void the start-up cache. It
+   * belongs behind the options of other agents, as it loads classes.
+   */
   public String jvmOption() {
-    return "-javaagent:" + agent + "=" + shift;
+    return "-agentlib:instrument=" + agent + "=" + directory;
   }
 
   /**

@@ -3,6 +3,7 @@ package io.ottla.torture.nodes;
 import io.ottla.testkit.PackagedServer;
 import io.ottla.testkit.ServerProcess;
 import io.ottla.torture.clock.WallClock;
+import io.ottla.torture.run.AttackedServer;
 import io.ottla.torture.run.Trees;
 import java.io.IOException;
 import java.net.URI;
@@ -23,6 +24,7 @@ public final class AttackedNode {
   private final Path directory;
   private final List<String> moreJvmOptions;
   private final List<String> arguments;
+  private final PackagedServer packaged = AttackedServer.packaged();
   private final WallClock clock;
   private @Nullable Process process;
 
@@ -38,7 +40,7 @@ public final class AttackedNode {
     this.machine = machines.get(id - 1);
     this.directory = Files.createDirectories(directory);
     this.moreJvmOptions = List.copyOf(moreJvmOptions);
-    this.clock = WallClock.create(directory);
+    this.clock = WallClock.create(packaged, directory);
     this.arguments =
         List.of(
             "--host",
@@ -86,10 +88,9 @@ public final class AttackedNode {
 
   /** Starts the node without waiting until it is ready. It may be cut off from the others. */
   public void launch() throws IOException {
-    PackagedServer packaged = PackagedServer.find(Path.of(System.getProperty("ottla.home", ".")));
     List<String> options = new ArrayList<>(packaged.jvmOptions());
-    options.add(clock.jvmOption());
     options.addAll(moreJvmOptions);
+    options.add(clock.jvmOption());
     Process launched =
         new ServerProcess.Command(
                 machine.launcher(), packaged.classPath(), options, arguments, directory, log())

@@ -56,9 +56,14 @@ public final class AttackedServer {
     this.directory = directory;
     this.dataDirectory = dataDirectory;
     this.tokens = tokens;
-    this.packaged = PackagedServer.find(Path.of(System.getProperty("ottla.home", ".")));
+    this.packaged = packaged();
     this.jvmOptions = new ArrayList<>(packaged.jvmOptions());
     jvmOptions.addAll(moreJvmOptions);
+  }
+
+  /** Returns the server that all attacks start. */
+  public static PackagedServer packaged() {
+    return PackagedServer.find(Path.of(System.getProperty("ottla.home", ".")));
   }
 
   private ServerProcess.Command command() {
