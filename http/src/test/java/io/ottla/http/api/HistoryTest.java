@@ -78,8 +78,9 @@ class HistoryTest {
             .ok(201)
             .get("consumer_id")
             .asLong();
-    api.get("/events?max_events=2&consumer_id=" + id).ok(200);
-    api.post("/offset", "{\"consumer_id\":" + id + "}").ok(200);
+    String poll = "/events?max_events=1&consumer_id=" + id;
+    String cursor = cursorBehindAnEvent(poll + "&cursor=" + cursorBehindAnEvent(poll));
+    api.post("/offset", "{\"consumer_id\":%d,\"cursor\":\"%s\"}".formatted(id, cursor)).ok(200);
 
     await()
         .atMost(Duration.ofSeconds(60))
@@ -92,6 +93,15 @@ class HistoryTest {
     assertThat(sum(cluster.get("read_events"))).isEqualTo(sum(topic.get("read_events")));
     assertThat(sum(api.get("/history?topic=none").ok(200).get("read_events"))).isZero();
     assertThat(cluster.get("read_events").get(0).isNull()).isTrue();
+  }
+
+  /** Polls until an event comes. A poll is rightly empty while its partitions have no leader. */
+  private static String cursorBehindAnEvent(String poll) {
+    return await()
+        .atMost(Duration.ofSeconds(30))
+        .until(() -> api.get(poll).ok(200), answer -> !answer.get("events").isEmpty())
+        .get("cursor")
+        .asString();
   }
 
   @Test

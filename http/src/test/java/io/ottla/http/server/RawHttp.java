@@ -100,6 +100,11 @@ final class RawHttp implements AutoCloseable {
     socket.shutdownOutput();
   }
 
+  /** Returns whether the server has sent something that was not read yet. */
+  boolean hasUnread() throws IOException {
+    return socket.getInputStream().available() > 0;
+  }
+
   /** Reads until the server closes, or has answered and is silent for a while. */
   Exchange readToEnd() throws IOException {
     return readAnswers(1);

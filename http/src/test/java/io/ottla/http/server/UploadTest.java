@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterEach;
@@ -543,7 +544,8 @@ class UploadTest {
 
       assertThat(post(VALUES, "1\n2\n").status()).isEqualTo(201);
       assertThat(server.bodiesBytes()).isLessThanOrEqualTo(96 << 20);
-      Answer refused = firstAnswer(stalled);
+      await().until(() -> answered(stalled).isPresent());
+      Answer refused = answered(stalled).orElseThrow().readToEnd().answers().getFirst();
       assertThat(refused.status()).isEqualTo(503);
       assertThat(refused.header("Retry-After")).isEqualTo("1");
       assertThat(refused.body()).contains("overloaded", "\"count\":", "\"appended\":false");
@@ -555,14 +557,13 @@ class UploadTest {
     await().atMost(Duration.ofSeconds(30)).until(() -> server.bodiesBytes() == 0);
   }
 
-  /** That of any who got one. */
-  private static Answer firstAnswer(List<RawHttp> clients) throws IOException {
-    for (RawHttp http : clients.reversed()) {
-      List<Answer> answers = http.readToEnd().answers();
-      if (!answers.isEmpty()) {
-        return answers.getFirst();
+  /** Returns a client that has an answer. The order in which they came does not say which has. */
+  private static Optional<RawHttp> answered(List<RawHttp> clients) throws IOException {
+    for (RawHttp http : clients) {
+      if (http.hasUnread()) {
+        return Optional.of(http);
       }
     }
-    throw new AssertionError("nobody was answered");
+    return Optional.empty();
   }
 }
