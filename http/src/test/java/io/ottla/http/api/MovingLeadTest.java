@@ -8,6 +8,7 @@ import io.ottla.broker.host.Cluster;
 import io.ottla.broker.node.DeploymentView.Listed;
 import io.ottla.broker.port.KafkaPorts;
 import io.ottla.metadata.ClusterIdentity;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -22,6 +23,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -293,6 +295,73 @@ class MovingLeadTest {
 
     assertThat(answer).startsWith("HTTP/1.1 201");
     assertThat(count(topic)).isEqualTo(before + 1);
+  }
+
+  @Test
+  void aPublishWhoseBodyComesAfterTheLeadHasMovedIsAppendedOnce() throws IOException {
+    createTopic("c1", "late");
+
+    String answer = publishAsTheLeadMoves("", event("late"));
+
+    assertThat(answer).startsWith("HTTP/1.1 201");
+    assertThat(count("late")).isEqualTo(1);
+  }
+
+  @Test
+  void aCompressedPublishDoesNotFollowTheLeadAndSaysThatNothingIsAppended() throws IOException {
+    createTopic("c1", "zipped");
+    ByteArrayOutputStream zipped = new ByteArrayOutputStream();
+    try (GZIPOutputStream gzip = new GZIPOutputStream(zipped)) {
+      gzip.write(event("zipped"));
+    }
+
+    String answer = publishAsTheLeadMoves("\r\nContent-Encoding: gzip", zipped.toByteArray());
+
+    assertThat(answer).startsWith("HTTP/1.1 503").contains("no_leader", "\"appended\":false");
+    assertThat(count("zipped")).isZero();
+  }
+
+  @Test
+  void anUploadThatHasAppendedEventsDoesNotFollowTheLeadAndCountsThem() throws IOException {
+    createTopic("c1", "begun");
+    int first = nodes.leading();
+    String upload = "POST /events?cluster=c1&topic=begun&lines=value HTTP/1.1";
+
+    String answer;
+    try (Socket socket =
+        begin(first, upload + "\r\nContent-Type: application/x-ndjson\r\nContent-Length: 4")) {
+      send(socket, "1\n");
+      until(() -> count("begun") == 1);
+      loseAllLeads(first);
+      send(socket, "2\n");
+      answer = answer(socket);
+    }
+
+    assertThat(answer).startsWith("HTTP/1.1 503").contains("\"count\":1", "\"appended\":false");
+    assertThat(count("begun")).isEqualTo(1);
+  }
+
+  private static byte[] event(String topic) {
+    return "{\"cluster\":\"c1\",\"topic\":\"%s\",\"value\":1}".formatted(topic).getBytes(UTF_8);
+  }
+
+  /** The leading node takes the request, and gets its body only when it leads nothing any more. */
+  private static String publishAsTheLeadMoves(String headers, byte[] body) throws IOException {
+    int first = nodes.leading();
+    String head = "POST /events HTTP/1.1\r\nExpect: 100-continue" + headers;
+    try (Socket socket = begin(first, head + "\r\nContent-Length: " + body.length)) {
+      byte[] goOn = "HTTP/1.1 100 Continue\r\n\r\n".getBytes(UTF_8);
+      assertThat(socket.getInputStream().readNBytes(goOn.length)).isEqualTo(goOn);
+      loseAllLeads(first);
+      socket.getOutputStream().write(body);
+      return answer(socket);
+    }
+  }
+
+  private static void loseAllLeads(int node) {
+    nodes.leadElsewhere();
+    Cluster c1 = cluster(node, "c1").orElseThrow();
+    until(() -> c1.isLedElsewhere() && leadsNothing(c1));
   }
 
   private static boolean leadsNothing(Cluster cluster) {
