@@ -25,6 +25,7 @@ import tools.jackson.databind.node.ObjectNode;
 public final class FullAttack {
   private static final String SIZE = "size=256m";
   private static final int PIECE_BYTES = 1 << 20;
+  private static final int MOST_ATTEMPTS = 20;
   private static final int EVENTS = 5_000;
   private static final Duration PATIENCE = Duration.ofSeconds(20);
 
@@ -73,7 +74,6 @@ public final class FullAttack {
       for (int i = 0; i < times; i++) {
         loaded.workload().site().enough(loaded.history().ackedCount() + EVENTS);
         loaded.awaitAcked(loaded.history().ackedCount() + EVENTS, PATIENCE);
-        awaitBallast(disk);
         fill(loaded, disk, i);
       }
       loaded.awaitAcked(loaded.history().ackedCount() + EVENTS, PATIENCE);
@@ -90,26 +90,48 @@ public final class FullAttack {
    * reserve it again about a second after there was space.
    */
   private void awaitBallast(Path disk) throws InterruptedException {
-    Path cluster = disk.resolve(Workload.CLUSTER);
     await(
         "every broker holds its ballast",
         PATIENCE,
-        () ->
-            IntStream.rangeClosed(1, run.brokers())
-                    .filter(id -> Files.exists(cluster.resolve("broker-" + id + "/ballast")))
-                    .count()
-                + " are held",
+        () -> ballasts(disk) + " are held",
         run.brokers() + " ");
+  }
+
+  private long ballasts(Path disk) {
+    Path cluster = disk.resolve(Workload.CLUSTER);
+    return IntStream.rangeClosed(1, run.brokers())
+        .filter(id -> Files.exists(cluster.resolve("broker-" + id + "/ballast")))
+        .count();
+  }
+
+  /**
+   * Takes the disk's last byte between two of the server's checks. If a check comes first, the
+   * filler also takes the ballast's space, and decision 19 promises nothing. It then begins again.
+   *
+   * @return the number of bytes written
+   */
+  private long takeLastByte(Path disk, Path filler) throws IOException, InterruptedException {
+    for (int attempt = 0; attempt < MOST_ATTEMPTS; attempt++) {
+      awaitBallast(disk);
+      long bytes = write(filler);
+      boolean isFull = disk.toFile().getUsableSpace() <= PIECE_BYTES;
+      if (ballasts(disk) == run.brokers()) {
+        if (!isFull) {
+          run.findings().add(Anomaly.UNEXPECTED_ANSWER, "the disk was not full");
+        }
+        return bytes;
+      }
+      Run.say("the ballast was let go while the disk was filled, so the filling begins again");
+      Files.delete(filler);
+    }
+    throw new IOException("the attack ends, as the disk is never full before its ballast goes");
   }
 
   private void fill(LoadedServer loaded, Path disk, int number)
       throws IOException, InterruptedException {
     Path filler = disk.resolve("filler");
     ObjectNode commit = commit(loaded.workload().site().api(), number);
-    long bytes = write(filler);
-    if (disk.toFile().getUsableSpace() > PIECE_BYTES) {
-      run.findings().add(Anomaly.UNEXPECTED_ANSWER, "the disk was not full");
-    }
+    long bytes = takeLastByte(disk, filler);
     Api api = loaded.workload().site().api();
     expect("a publish is refused", PATIENCE, () -> publish(api), 507);
     expect(
