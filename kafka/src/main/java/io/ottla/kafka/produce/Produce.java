@@ -61,7 +61,7 @@ final class Produce implements Handler<ProduceRequestData> {
           case Checked.Sound(Batch batch) -> batches.add(expect(call, asked, batch, answer));
           case Checked.Refused refused -> {
             call.client().batches().forget(asked);
-            answer.refuse(partition.index(), refused);
+            answer.refuse(asked, refused);
           }
         }
       }
@@ -89,10 +89,10 @@ final class Produce implements Handler<ProduceRequestData> {
         client.useCases().appendBatches().sequenceFromDeletedTopic(call.seat().cluster(), batch);
     if (sequence.isEmpty()) {
       client.batches().forget(asked);
-      answer.await(batch.partition(), Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+      answer.await(asked, Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
       return batch;
     }
-    answer.await(batch.partition(), Errors.NOT_LEADER_OR_FOLLOWER);
+    answer.await(asked, Errors.NOT_LEADER_OR_FOLLOWER);
     return client.batches().isOldest(asked, batch.topic().id(), sequence.get())
         ? batch.asOldest()
         : batch;

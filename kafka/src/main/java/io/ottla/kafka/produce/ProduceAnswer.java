@@ -13,6 +13,8 @@ import io.ottla.broker.store.PartitionRead;
 import io.ottla.broker.store.PartitionReader;
 import io.ottla.broker.store.PartitionReader.Range;
 import io.ottla.kafka.request.Call;
+import io.ottla.kafka.request.OldestBatches.Asked;
+import io.ottla.kafka.request.RefusedBatches;
 import io.ottla.kafka.request.Reply;
 import io.ottla.kafka.request.Seat;
 import io.ottla.log.batch.RecordBatch;
@@ -23,6 +25,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.message.ProduceResponseData;
@@ -44,21 +47,30 @@ final class ProduceAnswer {
   /** The number of named records in an answer after which each batch names only one. */
   private static final int MOST_BLAMED = 10_000;
 
+  /** The errors of a queued batch after which clients send it again. */
+  private static final Set<Errors> SEND_AGAIN =
+      Set.of(Errors.NOT_LEADER_OR_FOLLOWER, Errors.REQUEST_TIMED_OUT, Errors.KAFKA_STORAGE_ERROR);
+
   private final Seat seat;
   private final short version;
+  private final RefusedBatches refusals;
   private final ProduceResponseData body = new ProduceResponseData();
 
   /** The partitions whose batches are queued, in the order of the batches. */
   private final List<Awaited> awaited = new ArrayList<>();
 
+  /** The partitions that this broker did not lead when their batches came. */
+  private final List<Asked> notLed = new ArrayList<>();
+
   private List<PartitionProduceResponse> ofTopic = new ArrayList<>();
   private int blamed;
 
-  private record Awaited(PartitionProduceResponse response, Errors ofGap) {}
+  private record Awaited(Asked asked, PartitionProduceResponse response, Errors ofGap) {}
 
   ProduceAnswer(Call<ProduceRequestData> call) {
     this.seat = call.seat();
     this.version = call.version();
+    this.refusals = call.client().refusals();
   }
 
   void beginTopic(TopicProduceData topic) {
@@ -76,13 +88,16 @@ final class ProduceAnswer {
    *
    * @param ofGap the error if the batch does not follow its producer's last one
    */
-  void await(int partition, Errors ofGap) {
-    awaited.add(new Awaited(add(partition), ofGap));
+  void await(Asked asked, Errors ofGap) {
+    awaited.add(new Awaited(asked, add(asked.partition()), ofGap));
   }
 
   /** Adds a partition whose batch is refused. */
-  void refuse(int partition, Checked.Refused refused) {
-    PartitionProduceResponse response = add(partition);
+  void refuse(Asked asked, Checked.Refused refused) {
+    PartitionProduceResponse response = add(asked.partition());
+    if (refused.dataGroup().isPresent()) {
+      notLed.add(asked);
+    }
     fail(response, refused.error(), refused.detail());
     response.setRecordErrors(
         refused.recordIndexes().stream()
@@ -110,6 +125,7 @@ final class ProduceAnswer {
 
   /** Adds what became of the batches. */
   void complete(List<Batch> batches, List<AppendOutcome> outcomes) {
+    notLed.forEach(refusals::refused);
     for (int i = 0; i < outcomes.size(); i++) {
       Batch batch = batches.get(i);
       PartitionProduceResponse response = awaited.get(i).response();
@@ -121,7 +137,7 @@ final class ProduceAnswer {
             response.setBaseOffset(baseOffset).setLogAppendTimeMs(appendTimeMs(batch, baseOffset));
         case Known known -> throw new IllegalStateException("not the answer to a batch: " + known);
         case NotAppended(Reason reason, String detail) ->
-            fail(response, errorOf(reason, batch.topic(), awaited.get(i).ofGap()), detail);
+            fail(response, errorOf(reason, batch.topic(), awaited.get(i)), detail);
         case Unknown(String detail) ->
             fail(
                 response,
@@ -131,6 +147,18 @@ final class ProduceAnswer {
       if (response.errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code()) {
         seat.leaderOf(group(batch)).ifPresent(leader -> name(leader, response));
       }
+      note(awaited.get(i), outcomes.get(i));
+    }
+  }
+
+  /** Notes whether the client will send a batch again. A gap explains no further gaps. */
+  private void note(Awaited answered, AppendOutcome outcome) {
+    Errors error = Errors.forCode(answered.response().errorCode());
+    boolean isGap = outcome instanceof NotAppended not && not.reason() == Reason.SEQUENCE_GAP;
+    if (error == Errors.NONE) {
+      refusals.taken(answered.asked());
+    } else if (!isGap && SEND_AGAIN.contains(error)) {
+      refusals.refused(answered.asked());
     }
   }
 
@@ -169,7 +197,7 @@ final class ProduceAnswer {
     }
   }
 
-  private Errors errorOf(Reason reason, Topic topic, Errors ofGap) {
+  private Errors errorOf(Reason reason, Topic topic, Awaited batch) {
     return switch (reason) {
       case NO_LEADER, TERM_CHANGED, CLOSED -> Errors.NOT_LEADER_OR_FOLLOWER;
       case NO_SUCH_PARTITION ->
@@ -182,7 +210,8 @@ final class ProduceAnswer {
       case INVALID_BATCH -> Errors.INVALID_RECORD;
       case PRODUCER_EXPIRED, SEQUENCE_TOO_OLD -> Errors.UNKNOWN_PRODUCER_ID;
       case APPENDED_BEFORE -> Errors.DUPLICATE_SEQUENCE_NUMBER;
-      case SEQUENCE_GAP -> ofGap;
+      case SEQUENCE_GAP ->
+          refusals.explainsGap(batch.asked()) ? Errors.NOT_LEADER_OR_FOLLOWER : batch.ofGap();
       case PRODUCER_FENCED -> Errors.INVALID_PRODUCER_EPOCH;
     };
   }

@@ -11,11 +11,17 @@ import java.net.InetAddress;
  * @param principal who has authenticated on the connection
  * @param useCases the use cases, which refuse what the principal has no right to
  * @param batches what the connection has shown of the order of its batches
+ * @param refusals the connection's batches that are to be sent again; used when answers are written
  */
 public record Client(
-    String id, InetAddress address, Principal principal, UseCases useCases, OldestBatches batches) {
+    String id,
+    InetAddress address,
+    Principal principal,
+    UseCases useCases,
+    OldestBatches batches,
+    RefusedBatches refusals) {
   /** Creates a client that has sent no batch. */
   public Client(String id, InetAddress address, Principal principal, UseCases useCases) {
-    this(id, address, principal, useCases, new OldestBatches());
+    this(id, address, principal, useCases, new OldestBatches(), new RefusedBatches());
   }
 }

@@ -9,6 +9,7 @@ import io.ottla.access.right.Rights;
 import io.ottla.broker.UseCases;
 import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.OldestBatches;
+import io.ottla.kafka.request.RefusedBatches;
 import io.ottla.kafka.request.Reply;
 import io.ottla.kafka.sasl.SaslSession;
 import io.ottla.kafka.wire.Wire;
@@ -46,6 +47,7 @@ final class Identification {
   private final Function<Rights, UseCases> useCases;
   private final SaslSession sasl;
   private final OldestBatches batches = new OldestBatches();
+  private final RefusedBatches refusals = new RefusedBatches();
   private volatile @Nullable Known known;
   private boolean refused;
 
@@ -119,7 +121,8 @@ final class Identification {
     Known now = known;
     return now == null
         ? new Client(id, wire.client().getAddress(), NOBODY, useCases.apply(Rights.NONE))
-        : new Client(id, wire.client().getAddress(), now.caller(), now.useCases(), batches);
+        : new Client(
+            id, wire.client().getAddress(), now.caller(), now.useCases(), batches, refusals);
   }
 
   /** Measures what the caller uses. */

@@ -10,6 +10,7 @@ import io.ottla.broker.store.PartitionRead;
 import io.ottla.kafka.fetch.ServedTopics;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Seat;
 import io.ottla.kafka.wire.Records;
 import io.ottla.log.batch.RecordBatch;
 import io.ottla.log.batch.RecordBatches;
@@ -163,6 +164,38 @@ class ProduceTest {
     }
   }
 
+  /** After a lost connection, librdkafka before 2.3 stops for good at "out of order". */
+  @Test
+  void batchesBehindOneThatMetNoLeaderAreAskedForAgain() throws Exception {
+    Topic topic = create("behind");
+    long id = newProducer();
+    Connection connection = new Connection(topic);
+    assertThat(connection.send(of(id, 0, 0, "a"))).isEqualTo(Errors.NONE);
+
+    connection.sendBeforeTheBrokerLeads(of(id, 0, 1, "b"));
+
+    assertThat(connection.send(of(id, 0, 2, "c"))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    assertThat(connection.send(of(id, 0, 1, "b"))).isEqualTo(Errors.NONE);
+    assertThat(connection.send(of(id, 0, 3, "d"))).isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    assertThat(connection.send(of(id, 0, 2, "c"))).isEqualTo(Errors.NONE);
+    assertThat(values(topic)).containsExactly("a", "b", "c");
+  }
+
+  @Test
+  void aRealGapIsToldAfterAllThatMayHaveBeenUnderWay() throws Exception {
+    Topic topic = create("gap");
+    long id = newProducer();
+    Connection connection = new Connection(topic);
+
+    connection.sendBeforeTheBrokerLeads(of(id, 0, 7, "h"));
+
+    for (int underWay = 0; underWay < 4; underWay++) {
+      assertThat(connection.send(of(id, 0, 7, "h"))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    }
+    assertThat(connection.send(of(id, 0, 7, "h"))).isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    assertThat(values(topic)).isEmpty();
+  }
+
   /** The requests of one connection to one topic. */
   private final class Connection {
     private final Topic topic;
@@ -173,9 +206,18 @@ class ProduceTest {
     }
 
     Errors send(ByteBuffer batch) throws InterruptedException {
+      return send(first.seat(), batch);
+    }
+
+    /** A seat that does not lead stands for the connection's own one before its election. */
+    void sendBeforeTheBrokerLeads(ByteBuffer batch) throws InterruptedException {
+      assertThat(send(new Seat(topics.cluster(), 2), batch))
+          .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    }
+
+    private Errors send(Seat seat, ByteBuffer batch) throws InterruptedException {
       topics.leader(topic, 0);
-      var call =
-          new Call<>(first.version(), request(9, ALL, topic, batch), first.seat(), first.client());
+      var call = new Call<>(first.version(), request(9, ALL, topic, batch), seat, first.client());
       return Errors.forCode(only(body(produce.handle(call))).errorCode());
     }
   }
