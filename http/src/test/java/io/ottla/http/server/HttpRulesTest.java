@@ -267,7 +267,7 @@ class HttpRulesTest {
   @ParameterizedTest
   @MethodSource({"semantics", "methods", "messages", "oldClients"})
   void accepts(Accepted row) throws IOException {
-    Exchange exchange = RawHttp.exchange(server.port(), row.request);
+    Exchange exchange = RawHttp.exchangeAsAnnounced(server.port(), row.request);
 
     Answer answer = exchange.only();
     assertThat(answer.head() + "\r\n\r\n" + answer.body()).contains(row.says);

@@ -24,6 +24,9 @@ final class RawHttp implements AutoCloseable {
   /** Whether the last request was a HEAD. Its answer names a length, but has no body. */
   private boolean bodiless;
 
+  /** Whether a close that an answer announces is awaited. An endless stream announces one, too. */
+  private boolean awaitsClose;
+
   /** What came back: the answers in order, and whether the connection was closed after them. */
   record Exchange(List<Answer> answers, boolean closed) {
     Answer only() {
@@ -68,6 +71,14 @@ final class RawHttp implements AutoCloseable {
     try (RawHttp http = new RawHttp(port)) {
       http.send(request);
       return http.readToEnd();
+    }
+  }
+
+  /** Does as {@link #exchange}, but waits for the close if the answer announces one. */
+  static Exchange exchangeAsAnnounced(int port, String request) throws IOException {
+    try (RawHttp http = new RawHttp(port)) {
+      http.awaitsClose = true;
+      return http.send(request).readToEnd();
     }
   }
 
@@ -127,7 +138,9 @@ final class RawHttp implements AutoCloseable {
         closed = length < 0;
         if (!closed) {
           read.write(buffer, 0, length);
-          boolean enough = wholeAnswers(read.toString(ISO_8859_1)) >= count;
+          String text = read.toString(ISO_8859_1);
+          boolean isToClose = awaitsClose && text.contains("\r\nConnection: close\r\n");
+          boolean enough = wholeAnswers(text) >= count && !isToClose;
           socket.setSoTimeout(enough ? SILENCE_MS : TIMEOUT_MS);
         }
       }

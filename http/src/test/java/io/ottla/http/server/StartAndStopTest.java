@@ -48,7 +48,8 @@ class StartAndStopTest {
       Answer ready = RawHttp.exchange(server.port(), "GET /health/ready" + OK + "\r\n").only();
       Answer publish = RawHttp.exchange(server.port(), "POST /events" + OK + "\r\n").only();
       Exchange browser =
-          RawHttp.exchange(server.port(), "GET /events" + OK + "Accept: text/event-stream\r\n\r\n");
+          RawHttp.exchangeToTheEnd(
+              server.port(), "GET /events" + OK + "Accept: text/event-stream\r\n\r\n");
 
       assertThat(live.status()).isEqualTo(200);
       assertThat(ready.status()).isEqualTo(503);
