@@ -212,7 +212,8 @@ class ClustersTest {
     assertThat(api.post(broker + "/stop", "{\"mode\":\"clean\"}").text()).isEqualTo(stopped.text());
     assertThat(api.post(broker + "/start", null).text()).isEqualTo(started.text());
     await().until(() -> leaders("led"), leaders::equals);
-    assertThat(api.get("/health/ready").status()).isEqualTo(200);
+    // A group has no leader while it goes back to this broker, and other groups may go later.
+    await().untilAsserted(() -> api.get("/health/ready").ok(200));
   }
 
   /** Of its partitions; null where there is none just then. */

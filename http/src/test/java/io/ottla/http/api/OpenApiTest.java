@@ -65,10 +65,20 @@ class OpenApiTest {
       if (!operation.method().equals(DELETE)
           && NEEDING_MORE.stream().map(api::operation).noneMatch(operation::equals)) {
         for (ApiRequest example : maker.examples(operation)) {
-          assertThat(sendAsClient(example).status()).as("%s", example).isBetween(200, 299);
+          if (operation.equals(api.operation("isReady"))) {
+            // Earlier examples restart a broker. A group has no leader while it goes back there.
+            await().atMost(PATIENCE).untilAsserted(() -> assertWorks(example));
+          } else {
+            assertWorks(example);
+          }
         }
       }
     }
+  }
+
+  private static void assertWorks(ApiRequest example) throws IOException {
+    Answer answer = sendAsClient(example);
+    assertThat(answer.status()).as("%s was answered with %s", example, answer).isBetween(200, 299);
   }
 
   @AfterAll
