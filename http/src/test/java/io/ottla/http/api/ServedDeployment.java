@@ -74,13 +74,32 @@ final class ServedDeployment implements AutoCloseable {
                 new SystemDisk(),
                 InstantSource.system(),
                 new BrokerSettings(
-                    ReplicationSettings.forTests(),
-                    100,
-                    50,
-                    Duration.ofMillis(50),
-                    Duration.ofMillis(50)),
+                    replication(), 100, 50, Duration.ofMillis(50), Duration.ofMillis(50)),
                 reserve)),
         config);
+  }
+
+  /**
+   * Returns the small limits of tests, with the election time-outs of production. With those of
+   * tests, a short stall of a busy machine elects new leaders, and consumers lose their positions.
+   */
+  private static ReplicationSettings replication() {
+    ReplicationSettings production = ReplicationSettings.production();
+    ReplicationSettings tests = ReplicationSettings.forTests();
+    return new ReplicationSettings(
+        production.electionTimeoutMin(),
+        production.electionTimeoutMax(),
+        tests.firstElectionTimeoutMin(),
+        tests.firstElectionTimeoutMax(),
+        tests.journalSegmentBytes(),
+        tests.journalPreallocateBytes(),
+        tests.checkpointEveryBytes(),
+        tests.checkpointEvery(),
+        tests.purgeGapEntries(),
+        tests.keepForLaggingBytes(),
+        tests.keepForLaggingEntries(),
+        tests.stalledAfter(),
+        tests.balanceEvery());
   }
 
   int port() {
