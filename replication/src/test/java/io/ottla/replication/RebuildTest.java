@@ -8,6 +8,7 @@ import io.ottla.replication.group.ReplicaStatus;
 import io.ottla.replication.group.ReplicatedState;
 import io.ottla.replication.group.ReplicationGroup.Outcome;
 import io.ottla.replication.group.ReplicationSettings;
+import io.ottla.replication.journal.AckNotes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -18,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
@@ -218,9 +220,12 @@ class RebuildTest {
       ReplicaStatus now = cluster.brokers.get(2).status(1);
       TermIndex neverCommitted = TermIndex.valueOf(now.term() + 1, now.appliedIndex());
       cluster.network.votes().learn(1, 2, neverCommitted, TermIndex.INITIAL_VALUE, 0);
+      Awaitility.await().until(() -> notedOfItself(cluster, 2).equals(Optional.of(neverCommitted)));
       RegisterState before = cluster.state(2, 1);
       cluster.brokers.get(2).rebuild(1);
+      // The crash shall come before the broker's next periodic note.
       Awaitility.await()
+          .pollInterval(Duration.ofMillis(2))
           .until(() -> cluster.state(2, 1) != before && cluster.brokers.get(2).status(1).running());
       cluster.crash(2);
       int made = cluster.statesMade();
@@ -233,6 +238,11 @@ class RebuildTest {
           .as("states made: its start's, no rebuild's")
           .isEqualTo(made + 1);
     }
+  }
+
+  private static Optional<TermIndex> notedOfItself(TestCluster cluster, int id) throws IOException {
+    return AckNotes.look(cluster.disk, cluster.brokerDirectory(id), cluster.network.spec(1).id())
+        .map(note -> note.members().get(id));
   }
 
   /** Another follower may lack the same entry, so only a leader can tell what was acked. */

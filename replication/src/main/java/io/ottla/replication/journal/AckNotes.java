@@ -29,6 +29,7 @@ import org.apache.ratis.server.protocol.TermIndex;
 public final class AckNotes implements AutoCloseable {
   private static final int PERIODS_PER_FORCE = 10;
 
+  private final int brokerId;
   private final NoteFile file;
   private final boolean whole;
   private final ScheduledExecutorService thread;
@@ -52,7 +53,11 @@ public final class AckNotes implements AutoCloseable {
   private volatile Map<UUID, GroupNote> notes;
 
   private AckNotes(
-      NoteFile file, Optional<Map<UUID, GroupNote>> notes, ScheduledExecutorService thread) {
+      int brokerId,
+      NoteFile file,
+      Optional<Map<UUID, GroupNote>> notes,
+      ScheduledExecutorService thread) {
+    this.brokerId = brokerId;
     this.file = file;
     this.whole = notes.isPresent();
     this.notes = Map.copyOf(notes.orElse(Map.of()));
@@ -68,6 +73,7 @@ public final class AckNotes implements AutoCloseable {
   public static AckNotes open(Disk disk, Path broker, int brokerId) throws IOException {
     NoteFile.Opened opened = NoteFile.open(disk, broker);
     return new AckNotes(
+        brokerId,
         opened.file(),
         opened.notes(),
         Executors.newSingleThreadScheduledExecutor(
@@ -121,7 +127,7 @@ public final class AckNotes implements AutoCloseable {
    * the copy's marker is removed.
    */
   public void rebuilt(UUID group, TermIndex checkpoint) throws IOException {
-    change(group, note -> note.withEnd(checkpoint));
+    change(group, note -> note.rebuiltAt(brokerId, checkpoint));
   }
 
   /**

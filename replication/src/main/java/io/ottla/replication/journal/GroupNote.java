@@ -1,5 +1,6 @@
 package io.ottla.replication.journal;
 
+import java.util.HashMap;
 import java.util.Map;
 import java.util.OptionalLong;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -34,6 +35,16 @@ public record GroupNote(
   /** Returns the same note with another end. */
   public GroupNote withEnd(TermIndex other) {
     return new GroupNote(other, committed, term, voteSum, members);
+  }
+
+  /**
+   * Returns the note after a rebuild of the broker's own replica. The checkpoint replaces the
+   * replica's end in both places that name it.
+   */
+  GroupNote rebuiltAt(int brokerId, TermIndex checkpoint) {
+    Map<Integer, TermIndex> ends = new HashMap<>(members);
+    ends.replace(brokerId, checkpoint);
+    return new GroupNote(checkpoint, committed, term, voteSum, ends);
   }
 
   /**

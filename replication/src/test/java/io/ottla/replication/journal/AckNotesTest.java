@@ -59,6 +59,21 @@ class AckNotesTest {
     }
   }
 
+  /** A start believes the later of the two, so an older end would condemn the replica again. */
+  @Test
+  void aRebuildTakesBackTheBrokersOwnEndAmongTheMembersToo() throws Exception {
+    TermIndex checkpoint = TermIndex.valueOf(2, 9);
+    write(5);
+
+    try (AckNotes notes = AckNotes.open(disk, directory, 1)) {
+      notes.rebuilt(GROUP, checkpoint);
+    }
+
+    GroupNote note = AckNotes.look(disk, directory, GROUP).orElseThrow();
+    assertThat(note.end()).isEqualTo(checkpoint);
+    assertThat(note.members()).isEqualTo(Map.of(1, checkpoint, 2, TermIndex.INITIAL_VALUE));
+  }
+
   @Test
   void aTornWriteLeavesTheNoteBeforeIt() throws Exception {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
