@@ -144,6 +144,8 @@ class BrowserIT {
             exchange.getResponseBody().write(PAGE);
           }
         });
+    // A browser opens spare connections and sends no request. Each of them blocks a thread.
+    pages.setExecutor(Thread::startVirtualThread);
     pages.start();
   }
 }
