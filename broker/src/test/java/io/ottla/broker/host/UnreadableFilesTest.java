@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -85,7 +86,9 @@ class UnreadableFilesTest {
     try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
       Broker broker = deployment.deployment().find("c1").orElseThrow().brokers().get(1);
       await().until(() -> broker.state() == BrokerState.WAITING);
-      assertThat(broker.failure().orElseThrow().wireReason()).isEqualTo("waiting_for_descriptors");
+      // The broker tries to start again and again, and has no failure during a try.
+      BrokerFailure failure = await().until(broker::failure, Optional::isPresent).orElseThrow();
+      assertThat(failure.wireReason()).isEqualTo("waiting_for_descriptors");
 
       disk.setTrouble((_, _) -> {});
 
