@@ -1,5 +1,6 @@
 package io.ottla.torture.history;
 
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -12,8 +13,12 @@ public final class Findings {
   private final Map<Anomaly, Integer> counts = new EnumMap<>(Anomaly.class);
   private final Map<Anomaly, List<String>> details = new EnumMap<>(Anomaly.class);
 
-  /** Adds an anomaly. */
-  public synchronized void add(Anomaly kind, String detail) {
+  /** Adds an anomaly with the present time, by which it can be found in the servers' logs. */
+  public void add(Anomaly kind, String detail) {
+    keep(kind, detail + " (at " + Instant.now() + ")");
+  }
+
+  private synchronized void keep(Anomaly kind, String detail) {
     int count = counts.merge(kind, 1, Integer::sum);
     if (count <= KEPT_PER_KIND) {
       details.computeIfAbsent(kind, _ -> new ArrayList<>()).add(detail);
@@ -54,7 +59,7 @@ public final class Findings {
         count = other.counts.get(kind);
       }
       for (int i = 0; i < count; i++) {
-        add(kind, prefix + (i < found.size() ? found.get(i) : "one more"));
+        keep(kind, prefix + (i < found.size() ? found.get(i) : "one more"));
       }
     }
   }
