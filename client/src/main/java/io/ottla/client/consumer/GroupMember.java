@@ -47,7 +47,7 @@ final class GroupMember implements RecordSource {
   /** True if the server may have moved past records that did not arrive here. */
   private boolean answerLost;
 
-  /** The number of abandoned requests that may still reach the server. */
+  /** The number of polls that may still arrive: this client, a proxy or a node gave them up. */
   private int givenUp;
 
   /**
@@ -146,7 +146,7 @@ final class GroupMember implements RecordSource {
         givenUp--; // by a late request of our own, not by another program of this number
         throw passing(e);
       }
-      if (e.status() == 0) {
+      if (e.status() == 0 || e.status() >= 500) {
         givenUp++;
       }
       throw e;

@@ -165,6 +165,22 @@ class GroupMemberTest {
   }
 
   @Test
+  void aPollThatANodeGaveUpDoesNotEndAMember() {
+    group.append(0, 1);
+    server.script(
+        "GET /events",
+        (request, number) ->
+            switch (number) {
+              case 1 -> Reply.problem(503, "not_committed", true, null);
+              case 2 -> Reply.problem(409, "poll_superseded", false, null);
+              default -> group.poll(request);
+            });
+    open(config());
+
+    assertThat(poll()).containsExactly(0);
+  }
+
+  @Test
   void anotherProgramOfTheSameNumberEndsAMember() {
     server.script(
         "GET /events", (request, number) -> Reply.problem(409, "poll_superseded", false, null));

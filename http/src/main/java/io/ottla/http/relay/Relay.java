@@ -169,24 +169,19 @@ public final class Relay implements AutoCloseable {
   }
 
   /**
-   * Returns whether a request only reads. A poll that joins a group does more: each try makes a
-   * member. A browser's stream is opened again all the same, as the browser gives up after an
-   * error.
+   * Returns whether a request only reads. A consumer's poll does more: it makes a member, or ends
+   * the member's other poll and moves its position. A copy that was given up may still do so later.
+   * A browser's stream is opened again all the same, as the browser gives up after an error.
    */
   private static boolean isRead(RequestHead head) {
-    String query = "&" + head.target().query();
-    boolean joins =
+    boolean mayBePoll =
         head.target().path().equals("/events")
-            && query.contains("&group=")
-            && !query.contains("&consumer_id=")
+            && !("&" + head.target().query()).contains("&partition=")
             && !new RequestHeaders(head.headers()).list("Accept").contains("text/event-stream");
-    return (head.method().equals("GET") && !joins) || head.isHead();
+    return (head.method().equals("GET") && !mayBePoll) || head.isHead();
   }
 
-  /**
-   * Waits until another node leads. It may be asked what the former one was asked: whatever that
-   * one has given to a consumer without committing it, it gives again.
-   */
+  /** Waits until another node leads. Returns false if none does in time. */
   private boolean awaitOther(int former, long startNanos) throws InterruptedException {
     while (isPatient(startNanos)) {
       OptionalInt leading = nodes.leadingNode();

@@ -41,6 +41,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Three nodes in this JVM, without clusters: what becomes of requests that one passes on. */
 class RelayedRequestsTest {
@@ -263,17 +265,21 @@ class RelayedRequestsTest {
     assertThat(handledBy).containsExactly(before);
   }
 
-  @Test
-  void aPollThatJoinsAGroupIsNotSentAgain() throws Exception {
+  /** The first copy may still end the consumer's next poll, so the client has to know of it. */
+  @ParameterizedTest
+  @CsvSource({"?topic=t&group=g,''", "?consumer_id=7&cursor=c,''", "'',{\"group\":\"g\"}"})
+  void aPollWhoseAnswerIsLostIsUnknownAndNotSentAgain(String query, String body) throws Exception {
     int before = leading();
 
     RawHttp.Answer answer =
         RawHttp.exchange(
                 servers.get(following() - 1).port(),
-                "GET /events?topic=t&group=g HTTP/1.1\r\nHost: localhost\r\n\r\n")
+                "GET /events%s HTTP/1.1\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%s"
+                    .formatted(query, body.length(), body))
             .only();
 
     assertThat(answer.status()).isEqualTo(503);
+    assertThat(answer.body()).contains("\"code\":\"not_committed\"");
     assertThat(handledBy).containsExactly(before);
   }
 

@@ -38,8 +38,8 @@ final class GroupMember implements Runnable {
   private @Nullable String cursor;
 
   /**
-   * Set when a request was not answered in time: the server may handle that request after later
-   * ones.
+   * Set when a request was not answered in time, or a node called a poll's outcome unknown. The
+   * server may handle that request after later ones.
    */
   private boolean hasGivenUp;
 
@@ -131,6 +131,7 @@ final class GroupMember implements Runnable {
       answered(reply.body());
     } else {
       refused(reply, hasGivenUp ? "poll_superseded" : "");
+      hasGivenUp |= reply.body().path("code").asString("").equals("not_committed");
     }
     if (cursor == null && reply.status() != 200) {
       leave();
