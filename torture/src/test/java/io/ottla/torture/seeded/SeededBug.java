@@ -93,9 +93,15 @@ enum SeededBug {
     return trial;
   }
 
-  /** How many events are acked before the next step; it takes a while until it can do harm. */
+  /**
+   * Returns how many events are acked before a trial's next step. Some bugs do harm only after a
+   * while. A stale read shows only in the few events that producers read back.
+   */
   long events() {
-    return this == COMMIT_OF_AN_OLD_GENERATION || this == RETENTION_TOO_EARLY ? 1_000_000 : 3_000;
+    return switch (this) {
+      case COMMIT_OF_AN_OLD_GENERATION, RETENTION_TOO_EARLY, STALE_READ -> 1_000_000;
+      default -> 3_000;
+    };
   }
 
   Set<Anomaly> convictedBy() {
