@@ -83,6 +83,28 @@ class FailoverTest {
     }
   }
 
+  /** On a busy machine, a follower's short first time-out can end after the election. */
+  @Test
+  void theFirstElectionEndsAlthoughAFollowerStoodTooLate() throws Exception {
+    try (TestCluster cluster = clusterWithoutTimeOuts()) {
+      cluster.submitUntilApplied(1, "before");
+      int leader = cluster.awaitPreferredLeader(1).brokerId();
+      RaftGroupId group = RaftGroupId.valueOf(cluster.network.spec(1).id());
+      RaftPeerId other = cluster.network.peerId(leader == 1 ? 2 : 1);
+      var follower = cluster.network.rpc(other).connectedReplica(group).orElseThrow();
+      Awaitility.await()
+          .until(
+              () -> {
+                FirstElection.stand(follower.division());
+                return follower.leader().isEmpty();
+              });
+
+      FirstElection.await(1, List.of(cluster.network));
+
+      assertThat(follower.leader()).contains(cluster.network.peerId(leader));
+    }
+  }
+
   @Test
   void nobodyStandsAgainstALeaderThatIsHere() throws Exception {
     try (TestCluster cluster = cluster(1, ReplicationSettings.forTests())) {

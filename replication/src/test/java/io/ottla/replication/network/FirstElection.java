@@ -1,6 +1,7 @@
 package io.ottla.replication.network;
 
 import io.ottla.replication.group.GroupSpec;
+import io.ottla.replication.replica.LedGroup;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -14,13 +15,20 @@ import org.awaitility.Awaitility;
  * Gives a new group its first leader, for tests whose time-outs are too long to wait for. Ratis has
  * a short time-out for the first try only. If that try splits the votes, nobody stands for a long
  * time. This class then ends the time-out of one member after the other. Used by one thread.
+ *
+ * <p>The short time-out can also end after the election. That follower then stands in vain, and
+ * forgets its leader until the next heartbeat. So this class asks the leader for heartbeats, too.
  */
 public final class FirstElection {
+  private static final Duration STEP = Duration.ofMillis(100);
+
   private final List<Division> members = new ArrayList<>();
+  private final List<LedGroup> groups = new ArrayList<>();
   private int tries;
 
   private FirstElection(int group, List<ClusterNetwork> networks) {
     for (ClusterNetwork network : networks) {
+      groups.add(network.ledGroup(group));
       GroupSpec spec = network.spec(group);
       for (int member : spec.memberBrokerIds()) {
         Optional.ofNullable(network.rpc(network.peerId(member)))
@@ -36,15 +44,17 @@ public final class FirstElection {
    * @param networks those of all processes that have a member, which must be started
    */
   public static void await(int group, List<ClusterNetwork> networks) {
-    Awaitility.await()
-        .pollInterval(Duration.ofMillis(100))
-        .until(new FirstElection(group, networks)::advance);
+    Awaitility.await().pollInterval(STEP).until(new FirstElection(group, networks)::advance);
   }
 
   /** Lets the next member stand if nobody does. Returns whether the election is over. */
-  private boolean advance() throws ReflectiveOperationException {
+  private boolean advance() throws ReflectiveOperationException, InterruptedException {
     if (members.stream().allMatch(member -> member.getInfo().isFollower())) {
       stand(members.get(tries++ % members.size()));
+    } else if (members.stream().anyMatch(member -> member.getInfo().getLeaderId() == null)) {
+      for (LedGroup group : groups) {
+        var _ = group.stillLeads(STEP); // sends each follower a heartbeat
+      }
     }
     return members.stream().anyMatch(member -> member.getInfo().isLeaderReady())
         && members.stream().noneMatch(member -> member.getInfo().isCandidate())
@@ -52,7 +62,7 @@ public final class FirstElection {
   }
 
   /** Does what Ratis does at the end of a time-out. */
-  private static void stand(Division member) throws ReflectiveOperationException {
+  static void stand(Division member) throws ReflectiveOperationException {
     Method change = member.getClass().getDeclaredMethod("changeToCandidate", boolean.class);
     change.setAccessible(true);
     synchronized (member) {
