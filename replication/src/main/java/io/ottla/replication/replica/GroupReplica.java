@@ -474,7 +474,9 @@ public final class GroupReplica extends JournalledState {
 
   @Override
   public void notifyLogFailed(Throwable cause, LogEntryProto failedEntry) {
-    fail("journal of group " + spec.number() + " failed", cause);
+    if (!isWoken()) {
+      fail("journal of group " + spec.number() + " failed", cause);
+    }
   }
 
   /** Fails the broker, because some work may be half done here. */

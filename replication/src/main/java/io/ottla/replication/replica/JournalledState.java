@@ -26,6 +26,7 @@ abstract class JournalledState extends BaseStateMachine {
   private volatile @Nullable Thread writer;
 
   private volatile boolean forcesNames;
+  private volatile boolean isWoken;
 
   JournalledState(Disk disk) {
     this.disk = disk;
@@ -63,9 +64,11 @@ abstract class JournalledState extends BaseStateMachine {
 
   /**
    * Ends the pause of a closed journal's thread. That thread looks for work only once a second, and
-   * the close waits for it. It is interrupted only while it has nothing to do and gets no more
-   * work. An interruption in the middle of a write would look like a failed disk. Used at the end
-   * of a whole broker.
+   * the close waits for it. It is interrupted only while it waits and gets no more work. Used when
+   * a replica is taken out, and at the end of a broker.
+   *
+   * <p>A thread that was just given a last write looks the same as one that waits. That write then
+   * fails, as in a crash. It is never acked, since the replica has left the network.
    */
   void wake(Supplier<RaftLog> journal) {
     Thread writing = writer;
@@ -73,8 +76,17 @@ abstract class JournalledState extends BaseStateMachine {
         && !forcesNames
         && !journal.get().isOpened()
         && writing.getState() == Thread.State.TIMED_WAITING) {
+      isWoken = true;
       writing.interrupt();
     }
+  }
+
+  /**
+   * Returns whether {@link #wake} has interrupted the journal. A failed write then says nothing
+   * about the disk.
+   */
+  boolean isWoken() {
+    return isWoken;
   }
 
   /** Returns whether no thread writes the journal any more. */

@@ -13,17 +13,22 @@ import io.ottla.replication.group.ReplicationGroup.Leadership;
 import io.ottla.replication.group.ReplicationGroup.Outcome;
 import io.ottla.replication.group.Round;
 import io.ottla.replication.network.ClusterNetwork;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.protocol.exceptions.StateMachineException;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.statemachine.TransactionContext;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -104,6 +109,39 @@ class GroupReplicaTest {
     assertThatThrownBy(replica::capture).isInstanceOf(LostReplicaException.class);
     isElected(4);
     assertThat(network.group(1).leadership()).isEmpty();
+    assertThat(failures).isEmpty();
+  }
+
+  @Test
+  void aWriteThatFailsByItselfFailsTheBrokerEvenWhileTheReplicaIsTakenOut() {
+    replica.expectClose();
+
+    replica.notifyLogFailed(new IOException("Input/output error"), null);
+
+    assertThat(failures).containsExactly("journal of group 1 failed");
+  }
+
+  /** A thread that was just given a write looks idle until it gets a processor. */
+  @Test
+  void aWriteThatTheCloseInterruptsDoesNotFailTheBroker() throws Exception {
+    Thread writer =
+        Thread.ofPlatform()
+            .daemon()
+            .start(
+                () -> {
+                  var _ = replica.flush(1);
+                  try {
+                    var _ = new CountDownLatch(1).await(1, TimeUnit.HOURS);
+                  } catch (InterruptedException e) {
+                    replica.notifyLogFailed(new ClosedByInterruptException(), null);
+                  }
+                });
+    Awaitility.await().until(() -> writer.getState() == Thread.State.TIMED_WAITING);
+    RaftLog closed = FakeDivision.proxy((_, _) -> false, RaftLog.class);
+
+    replica.wake(() -> closed);
+
+    assertThat(writer.join(Duration.ofSeconds(30))).isTrue();
     assertThat(failures).isEmpty();
   }
 
