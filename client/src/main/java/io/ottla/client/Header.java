@@ -15,9 +15,16 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record Header(String name, byte @Nullable [] value) {
-  /** Checks that there is a name. */
-  public Header {
-    Objects.requireNonNull(name, "name");
+  /**
+   * Checks that there is a name.
+   *
+   * @param name the header's name
+   * @param value its bytes; null for none
+   */
+  public Header(String name, byte @Nullable [] value) {
+    // With a compact constructor, callers in other modules would not see the array's @Nullable.
+    this.name = Objects.requireNonNull(name, "name");
+    this.value = value;
   }
 
   /**

@@ -30,10 +30,30 @@ public record ProducerRecord(
     byte @Nullable [] key,
     byte @Nullable [] value,
     List<Header> headers) {
-  /** Checks that there is a topic, and copies the list of headers. */
-  public ProducerRecord {
-    Objects.requireNonNull(topic, "topic");
-    headers = List.copyOf(headers);
+  /**
+   * Checks that there is a topic, and copies the list of headers.
+   *
+   * @param topic the topic's name
+   * @param partition the partition's number, or null
+   * @param timestamp milliseconds since 1970, or null
+   * @param key the key's bytes, or null
+   * @param value the value's bytes, or null
+   * @param headers the headers, in their order
+   */
+  public ProducerRecord(
+      String topic,
+      @Nullable Integer partition,
+      @Nullable Long timestamp,
+      byte @Nullable [] key,
+      byte @Nullable [] value,
+      List<Header> headers) {
+    // With a compact constructor, callers in other modules would not see the arrays' @Nullable.
+    this.topic = Objects.requireNonNull(topic, "topic");
+    this.partition = partition;
+    this.timestamp = timestamp;
+    this.key = key;
+    this.value = value;
+    this.headers = List.copyOf(headers);
   }
 
   /**
