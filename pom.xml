@@ -13,30 +13,15 @@
 
   <!-- A module may need only modules above it; ARCHITECTURE.md says what each one is. -->
   <modules>
-    <module>conventions</module>
     <module>testkit</module>
-    <module>metrics</module>
-    <module>disk</module>
-    <module>access</module>
-    <module>peer</module>
-    <module>log</module>
-    <module>backup</module>
     <module>engine</module>
-    <module>replication</module>
-    <module>metadata</module>
-    <module>catalog</module>
-    <module>groups</module>
-    <module>broker</module>
     <module>console</module>
-    <module>http</module>
-    <module>kafka</module>
-    <module>client</module>
     <module>server</module>
-    <module>system-tests</module>
+    <module>client</module>
+    <module>trial</module>
     <module>cli</module>
-    <module>demo</module>
-    <module>benchmarks</module>
-    <module>torture</module>
+    <module>tests</module>
+    <module>conventions</module>
   </modules>
 
   <properties>
@@ -87,7 +72,7 @@
     <test.jvm.flags>${jvm.flags} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx768m -XX:MetaspaceSize=128m</test.jvm.flags>
     <!-- Only `mvn verify -Pfull` runs these, as together they take as long as all the others. `-Dtest` and `-Dit.test` run whatever they name. -->
     <slow.tests>
-      **/BugPatternsTest.java, **/RecoveryModelTest.java, **/GroupRecoveryTest.java, **/LostDirectoriesTest.java, **/PowerCutTest.java,
+      **/RecoveryModelTest.java, **/GroupRecoveryTest.java, **/LostDirectoriesTest.java, **/PowerCutTest.java,
       **/SlowLinksTest.java, **/SlowNodesTest.java,
       **/GrowthTest.java, **/MovingLeadTest.java, **/ClientMemoryTest.java, **/SurvivingProducerTest.java, **/DocumentsIT.java, **/GrowthIT.java,
       **/RecoverIT.java, **/system/NodesIT.java, **/KafkaNodesIT.java, **/KafkaRollingStopsIT.java, **/KafkaProducerIT.java,
@@ -99,26 +84,13 @@
 
   <dependencyManagement>
     <dependencies>
-      <dependency><groupId>io.ottla</groupId><artifactId>ottla-metrics</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.ottla</groupId><artifactId>ottla-disk</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.ottla</groupId><artifactId>ottla-disk</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
-      <dependency><groupId>io.ottla</groupId><artifactId>ottla-access</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.ottla</groupId><artifactId>ottla-peer</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.ottla</groupId><artifactId>ottla-replication</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
-      <dependency><groupId>io.ottla</groupId><artifactId>ottla-log</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.ottla</groupId><artifactId>ottla-backup</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.ottla</groupId><artifactId>ottla-engine</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.ottla</groupId><artifactId>ottla-replication</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.ottla</groupId><artifactId>ottla-metadata</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.ottla</groupId><artifactId>ottla-catalog</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.ottla</groupId><artifactId>ottla-groups</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.ottla</groupId><artifactId>ottla-broker</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.ottla</groupId><artifactId>ottla-console</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.ottla</groupId><artifactId>ottla-http</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.ottla</groupId><artifactId>ottla-kafka</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.ottla</groupId><artifactId>ottla-client</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.ottla</groupId><artifactId>ottla-server</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.ottla</groupId><artifactId>ottla-testkit</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.ottla</groupId><artifactId>ottla-engine</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.ottla</groupId><artifactId>ottla-console</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.ottla</groupId><artifactId>ottla-server</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.ottla</groupId><artifactId>ottla-client</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.ottla</groupId><artifactId>ottla-trial</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.ottla</groupId><artifactId>ottla-cli</artifactId><version>${project.version}</version></dependency>
 
       <!-- The module `engine` has the classes of ratis-common, but for one. -->
       <dependency>
@@ -170,8 +142,6 @@
       <dependency><groupId>net.logstash.logback</groupId><artifactId>logstash-logback-encoder</artifactId><version>${logstash-logback-encoder.version}</version></dependency>
       <dependency><groupId>io.prometheus</groupId><artifactId>prometheus-metrics-bom</artifactId><version>${prometheus-metrics.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
-      <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></dependency>
-      <dependency><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></dependency>
       <!-- Only the compiler and its checks read these annotations. Modules name this first, as a library of Ratis' contains the same classes. -->
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version><scope>provided</scope></dependency>
       <dependency><groupId>com.google.googlejavaformat</groupId><artifactId>google-java-format</artifactId><version>${google-java-format.version}</version></dependency>
@@ -185,6 +155,7 @@
       <dependency><groupId>org.yaml</groupId><artifactId>snakeyaml</artifactId><version>${snakeyaml.version}</version></dependency>
       <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>${awaitility.version}</version></dependency>
       <dependency><groupId>com.microsoft.playwright</groupId><artifactId>playwright</artifactId><version>${playwright.version}</version></dependency>
+      <dependency><groupId>com.microsoft.playwright</groupId><artifactId>driver-bundle</artifactId><version>${playwright.version}</version></dependency>
       <dependency><groupId>com.deque.html.axe-core</groupId><artifactId>playwright</artifactId><version>${axe-core.version}</version></dependency>
       <dependency><groupId>com.deque.html.axe-core</groupId><artifactId>dequeutilites</artifactId><version>${axe-core.version}</version></dependency>
       <dependency><groupId>com.google.javascript</groupId><artifactId>closure-compiler</artifactId><version>${closure-compiler.version}</version></dependency>
@@ -354,6 +325,73 @@
 
   <profiles>
     <profile>
+      <!-- Error Prone and NullAway are part of each compilation. Only `./ottla` builds without them, and says ottla.run. -->
+      <id>error-prone</id>
+      <activation><property><name>!ottla.run</name></property></activation>
+      <properties>
+        <!-- The command line sets these fields before it runs a command. -->
+        <nullaway.fields>picocli.CommandLine.(Option|Parameters|ArgGroup|Mixin|Spec|ParentCommand)</nullaway.fields>
+        <!-- These return null only where the callers know that they do not: for a missing key, the parent of a root, an unset reference. -->
+        <nullaway.maps>java.util.Map.get,java.util.HashMap.get,java.util.SortedMap.get,java.util.TreeMap.get</nullaway.maps>
+        <nullaway.shared>java.util.concurrent.ConcurrentHashMap.get,java.util.concurrent.atomic.AtomicReference.get</nullaway.shared>
+        <nullaway.paths>java.nio.file.Path.getFileName,java.nio.file.Path.getParent</nullaway.paths>
+        <nullaway.errors>java.lang.Throwable.getCause,java.lang.Throwable.getMessage</nullaway.errors>
+        <nullaway.methods>${nullaway.maps},${nullaway.shared},${nullaway.paths},${nullaway.errors}</nullaway.methods>
+      </properties>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-compiler-plugin</artifactId>
+              <configuration>
+                <annotationProcessorPaths>
+                  <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
+                  <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></path>
+                </annotationProcessorPaths>
+                <compilerArgs combine.children="append">
+                  <arg>-proc:none</arg>
+                  <arg>-XDcompilePolicy=simple</arg>
+                  <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                  <arg>--should-stop=ifError=FLOW</arg>
+                  <!-- For a javac of its own. `.mvn/jvm.config` says the same for a Maven that compiles in its own JVM. -->
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
+                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
+                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
+                </compilerArgs>
+              </configuration>
+              <executions>
+                <execution>
+                  <id>default-compile</id>
+                  <configuration>
+                    <compilerArgs combine.children="append">
+                      <arg>-Xplugin:ErrorProne -XepOpt:NullAway:AnnotatedPackages=io.ottla -XepOpt:NullAway:ExcludedFieldAnnotations=${nullaway.fields} -XepOpt:NullAway:IgnoreLibraryModelsFor=${nullaway.methods}</arg>
+                    </compilerArgs>
+                  </configuration>
+                </execution>
+                <execution>
+                  <id>default-testCompile</id>
+                  <configuration>
+                    <compilerArgs combine.children="append">
+                      <!-- Tests give nulls to see what happens, and set their fields before each test. -->
+                      <arg>-Xplugin:ErrorProne -Xep:NullAway:OFF</arg>
+                    </compilerArgs>
+                  </configuration>
+                </execution>
+              </executions>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
+    </profile>
+    <profile>
       <!-- A Maven that runs on Java 25 selects no toolchain. The `java` on the PATH may still be an older one. -->
       <id>own-jdk</id>
       <activation><jdk>[25,26)</jdk></activation>
@@ -379,24 +417,10 @@
       </properties>
     </profile>
     <profile>
-      <!-- `.ci/run` builds once: `mvn verify`, with the packages and with Error Prone (see `conventions`). -->
+      <!-- `.ci/run` builds once: `mvn verify`, with the packages. -->
       <id>ci</id>
       <modules>
         <module>distribution</module>
-      </modules>
-    </profile>
-    <profile>
-      <!-- `.ci/console` tries the console in a browser. The driver of the browser is 200 MB, so no other build has it. -->
-      <id>browser</id>
-      <modules>
-        <module>browser-tests</module>
-      </modules>
-    </profile>
-    <profile>
-      <!-- `.ci/clients` tries Kafka's clients. It installs them, so no other build has this. -->
-      <id>clients</id>
-      <modules>
-        <module>compatibility</module>
       </modules>
     </profile>
     <profile>

@@ -15,13 +15,15 @@
 
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
-    <dependency><groupId>io.ottla</groupId><artifactId>ottla-disk</artifactId></dependency>
-    <dependency><groupId>io.ottla</groupId><artifactId>ottla-access</artifactId></dependency>
-    <dependency><groupId>io.ottla</groupId><artifactId>ottla-backup</artifactId></dependency>
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-client</artifactId></dependency>
+    <!-- For the formats of tokens, certificates and backups. -->
+    <dependency><groupId>io.ottla</groupId><artifactId>ottla-server</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-core</artifactId></dependency>
+
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-testkit</artifactId><scope>test</scope></dependency>
+    <!-- The other programs, whose options completion knows. -->
+    <dependency><groupId>io.ottla</groupId><artifactId>ottla-trial</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
@@ -82,20 +84,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <!-- `./ottla` says ottla.run: then there are no tests, and no server is built for them. -->
-      <id>tests</id>
-      <activation><property><name>!ottla.run</name></property></activation>
-      <dependencies>
-        <!-- The server that the tests start as a process of its own. -->
-        <dependency><groupId>io.ottla</groupId><artifactId>ottla-server</artifactId><scope>test</scope></dependency>
-        <!-- The other programs, whose options completion knows. -->
-        <dependency><groupId>io.ottla</groupId><artifactId>ottla-demo</artifactId><version>${project.version}</version><scope>test</scope></dependency>
-        <dependency><groupId>io.ottla</groupId><artifactId>ottla-benchmarks</artifactId><version>${project.version}</version><scope>test</scope></dependency>
-        <dependency><groupId>io.ottla</groupId><artifactId>ottla-torture</artifactId><version>${project.version}</version><scope>test</scope></dependency>
-      </dependencies>
-    </profile>
-  </profiles>
 </project>

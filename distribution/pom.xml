@@ -17,10 +17,8 @@
   <dependencies>
     <!-- The programs that `./ottla` runs. -->
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-server</artifactId></dependency>
-    <dependency><groupId>io.ottla</groupId><artifactId>ottla-cli</artifactId><version>${project.version}</version></dependency>
-    <dependency><groupId>io.ottla</groupId><artifactId>ottla-demo</artifactId><version>${project.version}</version></dependency>
-    <dependency><groupId>io.ottla</groupId><artifactId>ottla-benchmarks</artifactId><version>${project.version}</version></dependency>
-    <dependency><groupId>io.ottla</groupId><artifactId>ottla-torture</artifactId><version>${project.version}</version></dependency>
+    <dependency><groupId>io.ottla</groupId><artifactId>ottla-cli</artifactId></dependency>
+    <dependency><groupId>io.ottla</groupId><artifactId>ottla-trial</artifactId></dependency>
   </dependencies>
 
   <build>

@@ -9,13 +9,10 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /**
- * Kafka's library is used for the form of its messages, and nowhere but in the module for them.
- * Most of the library is no public interface, and changes from one version to the next.
+ * Kafka's library is used for the form of its messages. Most of the library is no public interface,
+ * and changes from one version to the next.
  */
 class KafkaLibraryTest {
-  private static final Path MODULE = Path.of("kafka", "src", "main");
-  private static final Pattern ANY =
-      Pattern.compile("^import (?:static )?org\\.apache\\.kafka\\.", Pattern.MULTILINE);
   private static final Pattern INTERNAL =
       Pattern.compile(
           "^import (?:static )?org\\.apache\\.kafka\\.(?!common\\.(?:message|protocol|Uuid)\\b)",
@@ -37,18 +34,9 @@ class KafkaLibraryTest {
   }
 
   @Test
-  void onlyOneModuleKnowsTheLibrary() {
-    List<Path> others =
-        tree.mainSources().stream().filter(file -> !file.startsWith(MODULE)).toList();
-
-    assertThat(with(ANY, others)).isEmpty();
-  }
-
-  @Test
   void fewClassesKnowMoreThanItsMessages() {
     List<Path> usual =
         tree.mainSources().stream()
-            .filter(file -> file.startsWith(MODULE))
             .filter(file -> !KNOW_MORE.contains(file.getFileName().toString()))
             .toList();
 

@@ -17,14 +17,26 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The packages of each module are rooms of a house: each has one job, and needs point one way. */
+/**
+ * Packages are the rooms of a house: each has one job, and needs point one way. A layer is a
+ * package right below {@code io.ottla}, with all its rooms. The server's layers are compiled
+ * together, so only this test keeps them apart.
+ */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RoomsTest {
-  private static final Pattern IMPORT =
-      Pattern.compile("^import (?:static )?((?:[a-z]\\w*\\.)+)[A-Z]", Pattern.MULTILINE);
+  /** A type with its package: in an import, or wherever the code spells it out. */
+  private static final Pattern QUALIFIED = Pattern.compile("(?<![\\w.])((?:[a-z]\\w*+\\.)++)[A-Z]");
+
+  /** Text blocks, strings, characters and comments, in which a name is no need. */
+  private static final Pattern NOT_CODE =
+      Pattern.compile(
+          "(?s)\"{3}.*?\"{3}|\"(?:[^\"\\\\]++|\\\\.)*+\"|'\\\\?.'|/\\*.*?\\*/|//[^\\n]*+");
+
   private static final Pattern WORD = Pattern.compile("[a-z][a-z-]*");
   private static final String OURS = "io.ottla.";
   private static final Path INFO = Path.of("package-info.java");
@@ -33,15 +45,29 @@ class RoomsTest {
   private final Map<Path, List<Path>> packages =
       tree.mainSources().stream().collect(groupingBy(Path::getParent, TreeMap::new, toList()));
 
-  RoomsTest() throws IOException {}
+  /** The other packages that each package of ours names. */
+  private final Map<String, Set<String>> needs = new TreeMap<>();
+
+  RoomsTest() throws IOException {
+    packages.forEach((directory, files) -> needs.put(name(directory), needsOf(files)));
+  }
+
+  @Test
+  void aNameInTheCodeIsANeedEvenWithoutAnImport() {
+    String source =
+        """
+        import static imported.room.Type.member;
+        /** {@link commented.Type} */
+        char quote = '"'; new spelled.out.Type("quoted.Type \\" //", later.Type.ONE); // remarked.Type
+        """;
+
+    assertThat(packagesIn(source)).containsExactly("imported.room", "spelled.out", "later");
+  }
 
   @Test
   void noPackageNeedsOneThatNeedsIt() {
-    Map<String, Set<String>> needs = new TreeMap<>();
-    packages.forEach((directory, files) -> needs.put(name(directory), imports(files)));
-
     List<String> inCircles =
-        needs.keySet().stream().filter(name -> reachable(name, needs).contains(name)).toList();
+        needs.keySet().stream().filter(name -> reachable(name).contains(name)).toList();
 
     assertThat(inCircles)
         .as("packages that import each other, perhaps through others: move what both need below")
@@ -49,9 +75,12 @@ class RoomsTest {
   }
 
   @Test
-  void everyModuleNeedsOnlyWhatTheArchitectureSays() {
+  void everyLayerNeedsOnlyWhatTheArchitectureSays() {
     Map<String, List<String>> allowed = new TreeMap<>();
-    for (List<String> row : rowsBelow("## The modules")) {
+    for (List<String> row : rowsBelow("## The layers")) {
+      assertThat(allowed.keySet())
+          .as("the layers above %s", row.getFirst())
+          .containsAll(words(row.getLast()));
       allowed.put(words(row.getFirst()).getFirst(), words(row.getLast()));
     }
 
@@ -61,32 +90,32 @@ class RoomsTest {
                 .filter(arrow -> !arrow.from(0).equals(arrow.to(0)))
                 .filter(
                     arrow -> !allowed.getOrDefault(arrow.from(0), List.of()).contains(arrow.to(0))))
-        .as("imports between modules that the table in ARCHITECTURE.md does not have")
+        .as("imports between layers that the table in ARCHITECTURE.md does not have")
         .isEmpty();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"broker", "http"})
-  void aRoomNeedsNoRoomBelowItInTheArchitecture(String module) {
+  void aRoomNeedsNoRoomBelowItInTheArchitecture(String layer) {
     Map<String, Integer> floors = new TreeMap<>();
-    List<List<String>> rows = rowsBelow("**`" + module + "/`**");
+    List<List<String>> rows = rowsBelow("**`" + layer + "`**");
     for (int floor = 0; floor < rows.size(); floor++) {
       for (String room : words(rows.get(floor).getFirst())) {
         floors.put(room, floor);
       }
     }
-    floors.put("", rows.size()); // the module's own package wires its rooms
+    floors.put("", rows.size()); // the layer's own package wires its rooms
 
     assertThat(
             packages.keySet().stream()
                 .map(RoomsTest::name)
-                .filter(name -> level(name, 0).equals(module))
+                .filter(name -> level(name, 0).equals(layer))
                 .map(name -> level(name, 1)))
-        .as("the rooms of %s, and those in ARCHITECTURE.md", module)
+        .as("the rooms of %s, and those in ARCHITECTURE.md", layer)
         .hasSameElementsAs(floors.keySet());
     assertThat(
             arrows()
-                .filter(arrow -> arrow.from(0).equals(module) && arrow.to(0).equals(module))
+                .filter(arrow -> arrow.from(0).equals(layer) && arrow.to(0).equals(layer))
                 .filter(arrow -> floors.get(arrow.to(1)) > floors.get(arrow.from(1))))
         .as("imports of a room that stands lower in its table in ARCHITECTURE.md")
         .isEmpty();
@@ -94,21 +123,35 @@ class RoomsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "org.apache.ratis, replication",
-    "io.prometheus, http",
+    "ch.qos.logback, server",
+    "com.github.benmanes, access broker",
+    "com.github.luben, log http",
+    "com.google.re2j, broker",
+    "com.nimbusds, access",
+    "io.github.bucket4j, access",
     "io.helidon, http",
-    "org.sqlite, catalog"
+    "io.prometheus, http",
+    "net.jpountz, log",
+    "net.logstash, server",
+    "org.apache.kafka, kafka",
+    "org.apache.ratis, replication",
+    "org.pcollections, metadata",
+    "org.slf4j, access peer log replication catalog broker http kafka server",
+    "org.sqlite, catalog",
+    "org.xerial.snappy, log",
+    "picocli, server cli demo benchmarks torture",
+    "tools.jackson.core, access backup metadata groups broker http server client cli",
+    "tools.jackson.databind, access backup metadata groups broker http testkit demo benchmarks"
+        + " torture",
+    "tools.jackson.dataformat, server testkit"
   })
-  void onlyOneModuleKnowsALibrary(String library, String module) {
+  void onlyTheseLayersKnowALibrary(String library, String layers) {
     assertThat(
-            packages.entrySet().stream()
-                .filter(each -> name(each.getKey()).startsWith(OURS))
-                .filter(
-                    each ->
-                        imports(each.getValue()).stream()
-                            .anyMatch(name -> name.startsWith(library)))
-                .map(each -> level(name(each.getKey()), 0)))
-        .containsOnly(module);
+            needs.keySet().stream()
+                .filter(name -> name.startsWith(OURS))
+                .filter(name -> needs.get(name).stream().anyMatch(need -> need.startsWith(library)))
+                .map(name -> level(name, 0)))
+        .hasSameElementsAs(words(layers));
   }
 
   @Test
@@ -147,13 +190,12 @@ class RoomsTest {
   }
 
   private Stream<Arrow> arrows() {
-    return packages.entrySet().stream()
-        .flatMap(
-            each -> imports(each.getValue()).stream().map(to -> new Arrow(name(each.getKey()), to)))
+    return needs.entrySet().stream()
+        .flatMap(each -> each.getValue().stream().map(to -> new Arrow(each.getKey(), to)))
         .filter(arrow -> arrow.importing().startsWith(OURS) && arrow.imported().startsWith(OURS));
   }
 
-  /** Returns a package's module at level 0, and its room at level 1; empty if it has none. */
+  /** Returns a package's layer at level 0, and its room at level 1; empty if it has none. */
   private static String level(String name, int level) {
     String[] levels = name.replace(OURS, "").split("\\.", -1);
     return level < levels.length ? levels[level] : "";
@@ -189,25 +231,23 @@ class RoomsTest {
         .replace(directory.getFileSystem().getSeparator(), ".");
   }
 
-  /** The packages that these files import, as far as there are any of that name here. */
-  private Set<String> imports(List<Path> files) {
+  private Set<String> needsOf(List<Path> files) {
     Set<String> all = new TreeSet<>();
     for (Path file : files) {
-      IMPORT
-          .matcher(tree.text(file).orElseThrow())
-          .results()
-          .map(RoomsTest::importedPackage)
-          .forEach(all::add);
+      packagesIn(tree.text(file).orElseThrow()).forEach(all::add);
     }
     all.remove(name(files.getFirst().getParent()));
     return all;
   }
 
-  private static String importedPackage(MatchResult found) {
-    return found.group(1).substring(0, found.group(1).length() - 1);
+  private static Stream<String> packagesIn(String source) {
+    return QUALIFIED
+        .matcher(NOT_CODE.matcher(source).replaceAll(" "))
+        .results()
+        .map(found -> found.group(1).substring(0, found.group(1).length() - 1));
   }
 
-  private static Set<String> reachable(String start, Map<String, Set<String>> needs) {
+  private Set<String> reachable(String start) {
     Set<String> found = new TreeSet<>();
     Deque<String> next = new ArrayDeque<>(needs.get(start));
     while (!next.isEmpty()) {

@@ -1,4 +1,4 @@
-/** The main program: configuration, start and stop. Only this module connects the others. */
+/** The main program: configuration, start and stop. Only this layer connects the others. */
 @NullMarked
 package io.ottla.server;
 

@@ -2,6 +2,10 @@ package io.ottla.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.joran.JoranConfigurator;
+import ch.qos.logback.classic.util.LogbackMDCAdapter;
+import ch.qos.logback.core.joran.spi.JoranException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -9,18 +13,23 @@ import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.api.parallel.Resources;
-import org.slf4j.LoggerFactory;
 
 class LoggingTest {
   /** In the trace of what is thrown here. */
   private static final String FRAME = "LoggingTest.said";
 
-  private static String said(String logger, String message) {
+  private static String said(String logger, String message) throws JoranException {
+    // The tests have a quiet log of their own, so the server's is set up beside it.
+    LoggerContext log = new LoggerContext();
+    log.setMDCAdapter(new LogbackMDCAdapter());
+    JoranConfigurator configurator = new JoranConfigurator();
+    configurator.setContext(log);
+    configurator.doConfigure(Logging.class.getResource("/logback.xml"));
     PrintStream before = System.err;
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     System.setErr(new PrintStream(bytes, true, StandardCharsets.UTF_8));
     try {
-      LoggerFactory.getLogger(logger).error(message, new IOException("No space left on device"));
+      log.getLogger(logger).error(message, new IOException("No space left on device"));
     } finally {
       System.setErr(before);
     }
@@ -29,7 +38,7 @@ class LoggingTest {
 
   @Test
   @ResourceLock(Resources.SYSTEM_ERR)
-  void anEntryThatAJournalCouldNotWriteIsOneLine() {
+  void anEntryThatAJournalCouldNotWriteIsOneLine() throws JoranException {
     String said = said("org.apache.ratis.server.raftlog.RaftLog", "entry 7: " + "x".repeat(5_000));
 
     // Others may say something meanwhile.
@@ -42,7 +51,7 @@ class LoggingTest {
 
   @Test
   @ResourceLock(Resources.SYSTEM_ERR)
-  void whyABrokerFailedIsToldWithItsTrace() {
+  void whyABrokerFailedIsToldWithItsTrace() throws JoranException {
     assertThat(said("io.ottla.replication.RaftBroker", "broker failed"))
         .contains("broker failed", "No space left on device", FRAME);
   }

@@ -1,9 +1,0 @@
-<configuration>
-  <appender name="console" class="ch.qos.logback.core.ConsoleAppender">
-    <encoder><pattern>%d{HH:mm:ss.SSS} %-5level %logger{20} %msg%n</pattern></encoder>
-  </appender>
-  <!-- These tests break brokers on purpose; what matters is asserted. -->
-  <logger name="org.apache.ratis" level="${ottla.log:-OFF}"/>
-  <logger name="io.ottla" level="${ottla.log:-OFF}"/>
-  <root level="WARN"><appender-ref ref="console"/></root>
-</configuration>
