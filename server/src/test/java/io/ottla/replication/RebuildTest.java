@@ -114,8 +114,14 @@ class RebuildTest {
   void aFollowerRebuiltWithEntriesOnTheirWayToItHearsFromTheSameLeaderAgain() throws Exception {
     try (TestCluster cluster = cluster()) {
       write(cluster, "first", 1);
-      int leader = cluster.awaitPreferredLeader(1).brokerId();
       for (int round = 1; round <= 4; round++) {
+        // A rebuilt replica may come back in a later term. A leader that hands over takes nothing.
+        Awaitility.await()
+            .until(
+                () ->
+                    cluster.brokers.values().stream()
+                        .allMatch(broker -> broker.rebuildsUnderWay() == 0));
+        int leader = cluster.awaitPreferredLeader(1).brokerId();
         int follower = (leader + round % 2) % 3 + 1;
         RegisterState before = cluster.state(follower, 1);
 
