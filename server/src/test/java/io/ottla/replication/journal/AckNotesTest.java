@@ -131,7 +131,8 @@ class AckNotesTest {
       byte[] bytes = Files.readAllBytes(path);
       if (forced > 0 && bytes.length > UNFORCED_SLOT_AT && random.nextBoolean()) {
         int length = bytes.length - UNFORCED_SLOT_AT;
-        bytes[UNFORCED_SLOT_AT + random.nextInt(length)] ^= 1;
+        // A bit that is flipped in two lives would make the slot whole again.
+        bytes[UNFORCED_SLOT_AT + random.nextInt(length)]++;
         Files.write(path, bytes);
       }
     }
