@@ -35,8 +35,13 @@ class DivisionCloseTest {
   private void close() {
     journal.lock();
     try {
-      eviction.signal();
-      Awaitility.await().until(journal::hasQueuedThreads);
+      // Ratis drops a signal that comes before its thread waits for one.
+      Awaitility.await()
+          .until(
+              () -> {
+                eviction.signal();
+                return journal.hasQueuedThreads();
+              });
       eviction.close();
     } finally {
       journal.unlock();
