@@ -33,9 +33,11 @@ import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** What one address may have at once, and that others are served while it has all of that. */
 @Timeout(60)
+@Isolated("the neighbour's handshake has only two seconds, too")
 class AddressLimitsTest {
   /** The server looks at itself from 127.0.0.1, which would be counted. */
   private static final String GREEDY = "127.0.0.3";

@@ -22,9 +22,11 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Clients that ask for an endless answer and do not take it. */
 @Timeout(60)
+@Isolated("a reader that gets no processor for 250 ms counts as stalled")
 class StalledClientsTest {
   private static final byte[] LINE = ("x".repeat(16 * 1024 - 1) + "\n").getBytes(US_ASCII);
 
