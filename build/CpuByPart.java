@@ -63,7 +63,8 @@ public final class CpuByPart {
 
   private static Part part(String line, String ownerAbove) {
     Matcher tests = TESTS.matcher(line);
-    if (ownerAbove.equals("build") && tests.find()) {
+    // Surefire starts its JVM through a shell, which already belongs to the module.
+    if (line.contains("surefirebooter") && tests.find()) {
       return new Part(tests.group(1), "tests");
     }
     Matcher main = MAIN_CLASS.matcher(line);
