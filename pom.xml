@@ -68,8 +68,10 @@
     <java.command>java</java.command>
     <!-- Flags that every JVM running Ottla needs; `./ottla` passes the same. -->
     <jvm.flags>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</jvm.flags>
-    <!-- Tests' JVMs live for a minute: the quick compiler leaves the processors to the tests. Loading classes causes no full collection. -->
-    <test.jvm.flags>${jvm.flags} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx768m -XX:MetaspaceSize=128m</test.jvm.flags>
+    <!-- Loading and compiling classes cause no full collection. Only Linux knows the flag for huge pages. `.mvn/jvm.config` is alike. -->
+    <test.memory.flags>-XX:MetaspaceSize=128m -XX:ReservedCodeCacheSize=240m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</test.memory.flags>
+    <!-- Tests' JVMs live for minutes at most: the quick compiler leaves the processors to the tests. -->
+    <test.jvm.flags>${jvm.flags} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms768m -Xmx768m ${test.memory.flags}</test.jvm.flags>
     <!-- Only `mvn verify -Pfull` runs these, as together they take as long as all the others. `-Dtest` and `-Dit.test` run whatever they name. -->
     <slow.tests>
       **/RecoveryModelTest.java, **/GroupRecoveryTest.java, **/LostDirectoriesTest.java, **/PowerCutTest.java,
