@@ -28,7 +28,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Any damage of identity files and whole directories: the start serves everything that was acked,
  * or refuses and says why; and the bytes that were there are still somewhere. Where enough is whole
- * by what {@link IdentityHarm} knows, no start may be refused.
+ * by what {@link IdentityHarm} knows, no start may be refused. Elsewhere, brokers may also start
+ * and elect no leader, if most of them have less than they acked.
  *
  * <p>{@code -Dottla.damages=N} runs more, {@code -Dottla.seed=N} the same again.
  */
@@ -41,6 +42,7 @@ class IdentityDamageTest {
   private final AckedEvents events = new AckedEvents("c1");
   private final SystemDisk disk = new SystemDisk();
   private int served;
+  private int leaderless;
 
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
@@ -105,6 +107,28 @@ class IdentityDamageTest {
     }
 
     assertThat(served).isEqualTo(2);
+  }
+
+  /** Without the cluster's files, the copy looks like a broker that crashed in its last start. */
+  @Test
+  void anOldCopyThatPassesForCurrentMakesNoMajority() throws IOException {
+    Path old = temp.resolve("old");
+    Path data = temp.resolve("now");
+    makeData(3, data, old);
+    IdentityHarm harm = new IdentityHarm(3);
+    disk.deleteTree(data.resolve("c1/broker-1"));
+    harm.broker(1, "deleted broker-1");
+    disk.deleteTree(data.resolve("c1/broker-3"));
+    AckedEvents.copyTree(old.resolve("c1/broker-3"), data.resolve("c1/broker-3"));
+    harm.broker(3, "old broker-3");
+    for (String file : List.of("c1/cluster.json", "c1/cluster.copy")) {
+      Files.delete(data.resolve(file));
+      harm.file(data, data.resolve(file), "deleted " + file);
+    }
+
+    startAndJudge(data, harm.toString(), harm);
+
+    assertThat(leaderless).isEqualTo(1);
   }
 
   private void judge(Random random, String seed, int brokers, Path now, Path old)
@@ -271,15 +295,30 @@ class IdentityDamageTest {
         assertThat(harm.mustServe()).as("%s must be served: %s", what, reasons.get()).isFalse();
         return;
       }
-      await(what)
-          .atMost(Duration.ofSeconds(60))
-          .until(() -> new Readiness(deployment.deployment()).reasonsNotReady().isEmpty());
+      Readiness readiness = new Readiness(deployment.deployment());
+      if (!harm.mustServe() && mostBrokersAwaitARebuild(deployment)) {
+        assertThat(readiness.reasonsNotReady()).as(what).anyMatch(r -> r.contains("no leader"));
+        leaderless++;
+        return;
+      }
+      await(what).atMost(Duration.ofSeconds(60)).until(readiness::reasonsNotReady, List::isEmpty);
       assertThatCode(() -> events.awaitAll(deployment)).as(what).doesNotThrowAnyException();
       served++;
     } catch (IOException e) {
       assertThat(harm.mustOpen()).as("%s must not stop the process: %s", what, e).isFalse();
       assertThat(e).as(what).hasMessageMatching("(?s).*(deployment\\.json|--data-dir).*");
     }
+  }
+
+  /** Such brokers run, but have less than they acked. So they do not vote (decision 13). */
+  private static boolean mostBrokersAwaitARebuild(TestDeployment deployment) {
+    List<Broker> brokers = deployment.deployment().find("c1").orElseThrow().brokers();
+    long waiting =
+        brokers.stream()
+            .flatMap(broker -> broker.raft().flatMap(raft -> raft.whyBehind(0)).stream())
+            .filter(why -> why.contains("is rebuilt"))
+            .count();
+    return waiting * 2 > brokers.size();
   }
 
   /** Why the cluster, or most of its brokers, are not started; empty if they are. */
