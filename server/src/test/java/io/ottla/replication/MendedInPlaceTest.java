@@ -155,7 +155,7 @@ class MendedInPlaceTest {
 
       cluster.start(1, true);
 
-      List<String> before = events.subList(0, events.indexOf("takes part"));
+      List<String> before = List.copyOf(events).subList(0, events.indexOf("takes part"));
       Damage damage = new Damage(cluster, 1);
       for (Path path : damage.journalFiles()) {
         assertThat(before).contains("force " + path);

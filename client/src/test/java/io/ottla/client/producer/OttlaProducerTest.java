@@ -29,6 +29,12 @@ import org.junit.jupiter.api.Timeout;
 
 @SuppressWarnings("FutureReturnValueIgnored") // a flush tells as well
 class OttlaProducerTest {
+  /**
+   * A time limit that tests wait out. Their first attempt must begin within it, also on a busy
+   * machine.
+   */
+  private static final Duration WAITED_OUT = Duration.ofSeconds(2);
+
   private static final Duration LONG = Duration.ofSeconds(30);
   private static final String EVENTS = "POST /events";
 
@@ -447,7 +453,7 @@ class OttlaProducerTest {
   @Test
   void whatIsNotDeliveredInTimeIsGivenUp() throws Exception {
     server.script(EVENTS, (request, number) -> Reply.problem(503, "no_leader", true, false));
-    open(config().deliveryTimeout(Duration.ofMillis(200)).retryBackoffMax(LONG).retryBackoff(LONG));
+    open(config().deliveryTimeout(WAITED_OUT).retryBackoffMax(LONG).retryBackoff(LONG));
 
     CompletableFuture<RecordMetadata> sent = send(0, "1");
 
@@ -460,7 +466,7 @@ class OttlaProducerTest {
         EVENTS,
         (request, number) ->
             number == 1 ? Reply.cut() : Reply.problem(503, "no_leader", true, false));
-    open(config().deliveryTimeout(Duration.ofMillis(200)));
+    open(config().deliveryTimeout(WAITED_OUT));
 
     CompletableFuture<RecordMetadata> sent = send(0, "1");
 
@@ -476,7 +482,7 @@ class OttlaProducerTest {
           never.await();
           return Reply.cut();
         });
-    open(config().deliveryTimeout(Duration.ofMillis(200)));
+    open(config().deliveryTimeout(WAITED_OUT));
 
     CompletableFuture<RecordMetadata> sent = send(0, "1");
 
@@ -486,7 +492,7 @@ class OttlaProducerTest {
 
   @Test
   void aServerThatIsNotThereHasAppendedNothing() throws Exception {
-    open(config().deliveryTimeout(Duration.ofMillis(200)));
+    open(config().deliveryTimeout(WAITED_OUT));
     get(send(0, "1"));
     server.close();
 

@@ -40,7 +40,12 @@ class MetadataGroupTest {
           new UUID(2, 2),
           List.of(new BrokerIdentity(1, "127.0.0.1", 8080, 0)),
           0);
-  private static final Duration TIMEOUT = Duration.ofMillis(200);
+
+  /**
+   * A time limit that tests wait out. Their first attempt must begin within it, also on a busy
+   * machine.
+   */
+  private static final Duration WAITED_OUT = Duration.ofSeconds(2);
 
   /** Loses track of all that is submitted. */
   private static final class Forgetful implements ReplicationGroup {
@@ -145,6 +150,6 @@ class MetadataGroupTest {
 
   private static RefusalCode refusal(ReplicationGroup group, MetadataCommand command) {
     MetadataGroup metadata = new MetadataGroup(group, ClusterView.empty(), false, _ -> {});
-    return TestDeployment.refusal(metadata.submit(command, TIMEOUT)).code();
+    return TestDeployment.refusal(metadata.submit(command, WAITED_OUT)).code();
   }
 }

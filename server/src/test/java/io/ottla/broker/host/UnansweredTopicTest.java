@@ -12,26 +12,39 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Topics that nobody could be told about in time. */
 class UnansweredTopicTest {
-  private static final Duration NO_TIME = Duration.ofMillis(1);
 
   @TempDir Path directory;
 
   @Test
   void whoAsksAgainGetsTheTopicThatTheFirstRequestMadeAfterAll() throws IOException {
-    try (TestDeployment test = TestDeployment.open(directory)) {
+    TroubledDisk disk = new TroubledDisk();
+    try (TestDeployment test = TestDeployment.open(TestDeployment.config(disk, directory))) {
       test.createCluster("c1", 1);
       Deployment deployment = test.deployment();
       UnansweredCreations unanswered = new UnansweredCreations();
-      var hurried = new CreateTopic(deployment, unanswered, NO_TIME);
+      var hurried = new CreateTopic(deployment, unanswered, Duration.ofSeconds(2));
       var patient = new CreateTopic(deployment, unanswered, Duration.ofSeconds(30));
       Cluster cluster = deployment.find("c1").orElseThrow();
+      CompletableFuture<Void> answered = new CompletableFuture<>();
+      disk.setTrouble(
+          (_, path) -> {
+            if (path.getFileName().toString().startsWith("t-0")) {
+              answered.join(); // no partition can be ready before the first answer
+            }
+          });
 
-      Answer<TopicDescription> first = hurried.create(TestDeployment.topicRequest("t", 2));
+      Answer<TopicDescription> first;
+      try {
+        first = hurried.create(TestDeployment.topicRequest("t", 2));
+      } finally {
+        answered.complete(null);
+      }
       await().until(() -> cluster.view().topic("t").isPresent());
       Answer<TopicDescription> other = patient.create(TestDeployment.topicRequest("t", 3));
       Answer<TopicDescription> again = patient.create(TestDeployment.topicRequest("t", 2));

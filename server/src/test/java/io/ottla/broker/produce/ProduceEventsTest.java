@@ -36,6 +36,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class ProduceEventsTest {
+  /**
+   * A time limit that tests wait out. Their first attempt must begin within it, also on a busy
+   * machine.
+   */
+  private static final Duration WAITED_OUT = Duration.ofSeconds(2);
+
   private static final long NOW = 1_700_000_000_000L;
 
   private final ScriptedCluster cluster = new ScriptedCluster();
@@ -190,7 +196,7 @@ class ProduceEventsTest {
                 Optional.empty(),
                 "liked",
                 List.of(new Event(0, null, buffer("a"), List.of(), 1)),
-                Duration.ofMillis(50),
+                WAITED_OUT,
                 Optional.empty()));
     ScriptedGroup.Submitted inFlight = cluster.first.next();
 
@@ -235,7 +241,7 @@ class ProduceEventsTest {
                 List.of(
                     new Event(0, null, buffer("a"), List.of(), 1),
                     new Event(1, null, buffer("b"), List.of(), 1)),
-                Duration.ofMillis(100),
+                WAITED_OUT,
                 Optional.empty()));
     cluster.second.next().loseTrack(false);
 
@@ -269,7 +275,7 @@ class ProduceEventsTest {
                     Optional.empty(),
                     "liked",
                     List.of(new Event(0, null, buffer("a"), List.of(), 1)),
-                    Duration.ofMillis(50),
+                    WAITED_OUT,
                     Optional.empty())));
 
     assertThat(refusal.code()).isEqualTo(RefusalCode.NO_LEADER);

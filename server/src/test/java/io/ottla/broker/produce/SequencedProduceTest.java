@@ -40,6 +40,12 @@ import org.junit.jupiter.api.Test;
 
 /** Requests with a producer id and a sequence, over groups whose outcomes the test decides. */
 class SequencedProduceTest {
+  /**
+   * A time limit that tests wait out. Their first attempt must begin within it, also on a busy
+   * machine.
+   */
+  private static final Duration WAITED_OUT = Duration.ofSeconds(2);
+
   private final AtomicLong nowMs = new AtomicLong(1_700_000_000_000L);
   private final InstantSource clock = () -> Instant.ofEpochMilli(nowMs.get());
   private final ScriptedCluster cluster = new ScriptedCluster();
@@ -79,9 +85,11 @@ class SequencedProduceTest {
   @Test
   void aRetryAppendsOnlyTheSharesThatFailed() {
     cluster.second.lead(null);
-    var first = start(Duration.ofMillis(300), 7, event(0, "a"), event(1, "b"), event(0, "c"));
+    var first = start(WAITED_OUT, 7, event(0, "a"), event(1, "b"), event(0, "c"));
     cluster.first.next().succeed();
     var firstResult = value(first.join());
+    // The last attempt may still be in a round, which must end before there is a leader.
+    cluster.dataGroup(2).accumulator().submitAndAwait(List.of());
     cluster.second.lead(new Leadership(2, 2));
 
     var retry = start(7, event(0, "a"), event(1, "b"), event(0, "c"));
@@ -151,7 +159,7 @@ class SequencedProduceTest {
 
   @Test
   void whatMayHaveBeenAppendedStaysUnknownWhateverTheLastTrySays() {
-    var answer = start(Duration.ofMillis(300), 1, event(0, "a"));
+    var answer = start(WAITED_OUT, 1, event(0, "a"));
     var entry = cluster.first.next();
     cluster.first.lead(null);
     entry.loseTrack(true);

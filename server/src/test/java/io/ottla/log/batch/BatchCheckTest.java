@@ -18,10 +18,12 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.MutableRecordBatch;
 import org.apache.kafka.common.record.internal.Record;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Whatever passes can be decoded by all; whatever is refused is refused for the right reason. */
+@Isolated("it counts allocations, and all checks of a process share their buffers")
 class BatchCheckTest {
   private static final BatchCheck.Rules ANY =
       new BatchCheck.Rules(false, 1 << 20, RecordBatch.MAX_BYTES, true);
