@@ -17,7 +17,6 @@ import io.ottla.metadata.MetadataCommand.SkipIds;
 import io.ottla.replication.group.Entry;
 import io.ottla.replication.group.ReplicatedState;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,7 +64,7 @@ public final class ClusterMetadata implements ReplicatedState {
   }
 
   @Override
-  public ByteBuffer apply(Entry entry) throws IOException {
+  public MetadataResult apply(Entry entry) throws IOException {
     ClusterView before = view;
     if (entry.index() <= before.appliedIndex()) {
       throw new IllegalStateException(
@@ -74,7 +73,7 @@ public final class ClusterMetadata implements ReplicatedState {
     MetadataCommand command = MetadataCodec.decodeCommand(entry.payload());
     Step step = apply(before, command, entry.appendTimeMs());
     publish(step.view.at(entry.index()));
-    return MetadataCodec.encodeResult(step.result);
+    return step.result;
   }
 
   private void publish(ClusterView newView) {

@@ -15,7 +15,7 @@ import tools.jackson.databind.cfg.EnumFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The bytes of commands, results and the checkpointed state. Thread-safe.
+ * The bytes of commands and the checkpointed state. Thread-safe.
  *
  * <h2>The bytes</h2>
  *
@@ -87,17 +87,8 @@ public final class MetadataCodec {
     return ByteBuffer.wrap(write(MetadataCommand.class, command));
   }
 
-  /** Decodes the result that {@link ClusterMetadata#apply} returned. */
-  public static MetadataResult decodeResult(ByteBuffer bytes) throws IOException {
-    return read(MetadataResult.class, toArray(bytes));
-  }
-
   static MetadataCommand decodeCommand(ByteBuffer bytes) throws IOException {
     return read(MetadataCommand.class, toArray(bytes));
-  }
-
-  static ByteBuffer encodeResult(MetadataResult result) {
-    return ByteBuffer.wrap(write(MetadataResult.class, result));
   }
 
   static byte[] encodeState(ClusterState state) {

@@ -1,35 +1,6 @@
 package io.ottla.metadata;
 
-import com.fasterxml.jackson.annotation.JsonSubTypes;
-import com.fasterxml.jackson.annotation.JsonTypeInfo;
-
 /** The result of a {@link MetadataCommand}. Immutable. */
-@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
-@JsonSubTypes({
-  @JsonSubTypes.Type(name = "initialized", value = MetadataResult.Initialized.class),
-  @JsonSubTypes.Type(name = "topic_created", value = MetadataResult.TopicCreated.class),
-  @JsonSubTypes.Type(name = "topic_altered", value = MetadataResult.TopicAltered.class),
-  @JsonSubTypes.Type(name = "topic_deleted", value = MetadataResult.TopicDeleted.class),
-  @JsonSubTypes.Type(name = "topic_exists", value = MetadataResult.TopicExists.class),
-  @JsonSubTypes.Type(name = "topic_unknown", value = MetadataResult.TopicUnknown.class),
-  @JsonSubTypes.Type(name = "topic_internal", value = MetadataResult.TopicInternal.class),
-  @JsonSubTypes.Type(name = "partitions_shrink", value = MetadataResult.PartitionsShrink.class),
-  @JsonSubTypes.Type(name = "consumer_registered", value = MetadataResult.ConsumerRegistered.class),
-  @JsonSubTypes.Type(name = "consumer_forgotten", value = MetadataResult.ConsumerForgotten.class),
-  @JsonSubTypes.Type(name = "producer_registered", value = MetadataResult.ProducerRegistered.class),
-  @JsonSubTypes.Type(
-      name = "producer_ids_allocated",
-      value = MetadataResult.ProducerIdsAllocated.class),
-  @JsonSubTypes.Type(
-      name = "producer_ids_exhausted",
-      value = MetadataResult.ProducerIdsExhausted.class),
-  @JsonSubTypes.Type(name = "producers_expired", value = MetadataResult.ProducersExpired.class),
-  @JsonSubTypes.Type(name = "restore_begun", value = MetadataResult.RestoreBegun.class),
-  @JsonSubTypes.Type(name = "restore_abandoned", value = MetadataResult.RestoreAbandoned.class),
-  @JsonSubTypes.Type(name = "topics_restored", value = MetadataResult.TopicsRestored.class),
-  @JsonSubTypes.Type(name = "ids_skipped", value = MetadataResult.IdsSkipped.class),
-  @JsonSubTypes.Type(name = "not_initialized", value = MetadataResult.NotInitialized.class)
-})
 public sealed interface MetadataResult {
   /**
    * The cluster has an identity.

@@ -73,11 +73,11 @@ class ClusterMetadataRandomTest {
 
         ByteBuffer payload = MetadataCodec.encode(command);
         Entry entry = new Entry(index, 1, 5000 + index, payload);
-        ByteBuffer result = straight.apply(entry);
-        ByteBuffer otherResult = restarted.apply(entry);
+        MetadataResult result = straight.apply(entry);
+        MetadataResult otherResult = restarted.apply(entry);
 
         String where = "seed " + seed + " step " + step + " " + command;
-        assertThat(MetadataCodec.decodeResult(result)).as(where).isEqualTo(expected);
+        assertThat(result).as(where).isEqualTo(expected);
         assertThat(otherResult).as(where).isEqualTo(result);
         check(straight.view(), index, where);
         assertThat(restarted.view()).as(where).isEqualTo(straight.view());

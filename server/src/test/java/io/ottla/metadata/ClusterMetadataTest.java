@@ -265,6 +265,6 @@ class ClusterMetadataTest {
   private MetadataResult apply(MetadataCommand command) throws IOException {
     index++;
     ByteBuffer payload = MetadataCodec.encode(command).asReadOnlyBuffer();
-    return MetadataCodec.decodeResult(metadata.apply(new Entry(index, 1, 1000 + index, payload)));
+    return metadata.apply(new Entry(index, 1, 1000 + index, payload));
   }
 }

@@ -44,29 +44,6 @@ class MetadataCodecTest {
         new MetadataCommand.AbandonRestore(ID));
   }
 
-  static List<MetadataResult> results() {
-    return List.of(
-        new MetadataResult.Initialized(Fixtures.identity(7, 3)),
-        new MetadataResult.TopicCreated(TOPIC),
-        new MetadataResult.TopicAltered(TOPIC),
-        new MetadataResult.TopicDeleted(TOPIC),
-        new MetadataResult.TopicExists(TOPIC),
-        new MetadataResult.TopicUnknown(),
-        new MetadataResult.TopicInternal(TOPIC),
-        new MetadataResult.PartitionsShrink(3),
-        new MetadataResult.ConsumerRegistered(new Consumer(1L << 40, "consumer-7", 17)),
-        new MetadataResult.ConsumerForgotten(),
-        new MetadataResult.ProducerRegistered(new Producer(12, "web-1", 17)),
-        new MetadataResult.ProducersExpired(),
-        new MetadataResult.RestoreBegun(),
-        new MetadataResult.RestoreAbandoned(),
-        new MetadataResult.TopicsRestored(),
-        new MetadataResult.IdsSkipped(),
-        new MetadataResult.NotInitialized(),
-        new MetadataResult.ProducerIdsAllocated(12),
-        new MetadataResult.ProducerIdsExhausted());
-  }
-
   @ParameterizedTest
   @MethodSource("commands")
   void commandComesBackAsItWas(MetadataCommand command) throws IOException {
@@ -76,18 +53,10 @@ class MetadataCodecTest {
     assertThat(bytes.remaining()).as("the caller's buffer is left alone").isPositive();
   }
 
-  @ParameterizedTest
-  @MethodSource("results")
-  void resultComesBackAsItWas(MetadataResult result) throws IOException {
-    assertThat(MetadataCodec.decodeResult(MetadataCodec.encodeResult(result))).isEqualTo(result);
-  }
-
   @Test
   void everyCaseIsTriedAbove() {
     assertThat(classes(commands()))
         .isEqualTo(Set.copyOf(Arrays.asList(MetadataCommand.class.getPermittedSubclasses())));
-    assertThat(classes(results()))
-        .isEqualTo(Set.copyOf(Arrays.asList(MetadataResult.class.getPermittedSubclasses())));
   }
 
   /** What is in a journal today must be understood by every later version. */

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.group.ReplicationGroup;
 import io.ottla.replication.group.ReplicationGroup.Leadership;
-import io.ottla.replication.group.ReplicationGroup.Outcome;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.group.ReplicationSettings;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -32,7 +32,7 @@ class InterruptedRoundTest {
   @TempDir Path directory;
 
   private final AtomicBoolean ended = new AtomicBoolean();
-  private final Map<String, Outcome> outcomes = new ConcurrentHashMap<>();
+  private final Map<String, RoundOutcome> outcomes = new ConcurrentHashMap<>();
 
   /** Completed at the next change of leadership. */
   private final AtomicReference<CompletableFuture<Void>> change =
@@ -51,7 +51,7 @@ class InterruptedRoundTest {
   void theOtherReplicasTellWhatBecameOfThem() throws Exception {
     interrupt(this::moveLeadership);
 
-    assertThat(outcomes.values()).noneMatch(Outcome.Unknown.class::isInstance);
+    assertThat(outcomes.values()).noneMatch(RoundOutcome.Unknown.class::isInstance);
   }
 
   @Test
@@ -151,10 +151,10 @@ class InterruptedRoundTest {
     assertThat(found).hasSize(present.size());
     outcomes.forEach(
         (payload, outcome) -> {
-          if (!(outcome instanceof Outcome.Unknown)) {
+          if (!(outcome instanceof RoundOutcome.Unknown)) {
             assertThat(present.contains(payload))
                 .as("%s: %s", payload, outcome)
-                .isEqualTo(outcome instanceof Outcome.Applied);
+                .isEqualTo(outcome instanceof RoundOutcome.Applied);
           }
         });
   }

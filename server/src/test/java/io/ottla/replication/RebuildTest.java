@@ -6,7 +6,7 @@ import io.ottla.disk.SystemDisk;
 import io.ottla.replication.group.ReplicaFiles;
 import io.ottla.replication.group.ReplicaStatus;
 import io.ottla.replication.group.ReplicatedState;
-import io.ottla.replication.group.ReplicationGroup.Outcome;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.group.ReplicationSettings;
 import io.ottla.replication.journal.AckNotes;
 import java.io.IOException;
@@ -171,7 +171,7 @@ class RebuildTest {
       Awaitility.await().until(() -> !cluster.brokers.get(preferred).status(1).running());
       write(cluster, "meanwhile", 1);
 
-      List<Outcome> outcomes = new ArrayList<>();
+      List<RoundOutcome> outcomes = new ArrayList<>();
       long startedNanos = System.nanoTime();
       while (System.nanoTime() - startedNanos < TimeUnit.MILLISECONDS.toNanos(800)) {
         outcomes.add(cluster.submit(1, "then-" + outcomes.size()));

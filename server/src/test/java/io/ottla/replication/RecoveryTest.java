@@ -3,7 +3,7 @@ package io.ottla.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.group.ReplicaStatus;
-import io.ottla.replication.group.ReplicationGroup.Outcome;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.group.ReplicationSettings;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -33,9 +33,9 @@ class RecoveryTest {
         for (int i = 0; i < count; i++) {
           String payload = event + "-" + i + "-" + "x".repeat(random.nextInt(2_000));
           switch (cluster.submit(1, payload)) {
-            case Outcome.Applied applied -> acked.add(payload);
-            case Outcome.NotAppended no -> refused.add(payload);
-            case Outcome.Unknown unknown -> {}
+            case RoundOutcome.Applied applied -> acked.add(payload);
+            case RoundOutcome.NotAppended no -> refused.add(payload);
+            case RoundOutcome.Unknown unknown -> {}
           }
         }
         if (down > 0) {

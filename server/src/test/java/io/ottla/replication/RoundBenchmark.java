@@ -14,7 +14,7 @@ import io.ottla.replication.group.GroupSpec;
 import io.ottla.replication.group.ReplicatedState;
 import io.ottla.replication.group.ReplicationGroup;
 import io.ottla.replication.group.ReplicationGroup.Leadership;
-import io.ottla.replication.group.ReplicationGroup.Outcome;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.group.ReplicationSettings;
 import io.ottla.replication.network.ClusterNetwork;
 import io.ottla.replication.network.RaftBrokerConfig;
@@ -284,7 +284,7 @@ public final class RoundBenchmark {
             .submit(term, ByteBuffer.wrap(payload))
             .whenComplete(
                 (outcome, failure) -> {
-                  if (outcome instanceof Outcome.Applied) {
+                  if (outcome instanceof RoundOutcome.Applied) {
                     sums[0].incrementAndGet();
                     sums[1].addAndGet(System.nanoTime() - startNanos);
                   } else {

@@ -7,7 +7,7 @@ import io.ottla.disk.SystemDisk;
 import io.ottla.replication.group.GroupSpec;
 import io.ottla.replication.group.ReplicationGroup;
 import io.ottla.replication.group.ReplicationGroup.Leadership;
-import io.ottla.replication.group.ReplicationGroup.Outcome;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.group.ReplicationSettings;
 import io.ottla.replication.network.ClusterNetwork;
 import io.ottla.replication.network.RaftBrokerConfig;
@@ -224,11 +224,11 @@ public final class TestCluster implements AutoCloseable {
   }
 
   /** Tries once, under whoever leads. */
-  public Outcome submit(int group, String payload) throws Exception {
+  public RoundOutcome submit(int group, String payload) throws Exception {
     return submit(group, awaitLeader(group).term(), payload);
   }
 
-  private Outcome submit(int group, long term, String payload) throws Exception {
+  private RoundOutcome submit(int group, long term, String payload) throws Exception {
     return network
         .group(group)
         .submit(term, ByteBuffer.wrap(payload.getBytes(StandardCharsets.UTF_8)))
@@ -244,11 +244,11 @@ public final class TestCluster implements AutoCloseable {
     while (System.nanoTime() < giveUp) {
       long term = awaitLeader(group).term();
       switch (submit(group, term, payload)) {
-        case Outcome.Applied applied -> {
+        case RoundOutcome.Applied applied -> {
           return;
         }
-        case Outcome.NotAppended refused -> awaitLeader(group);
-        case Outcome.Unknown unknown -> {
+        case RoundOutcome.NotAppended refused -> awaitLeader(group);
+        case RoundOutcome.Unknown unknown -> {
           Leadership next = awaitLeader(group, term);
           if (state(next.brokerId(), group).payloads().contains(payload)) {
             return;

@@ -94,7 +94,8 @@ class WatchdogTest {
 
       assertThat(hung.get(20, TimeUnit.SECONDS))
           .isInstanceOfAny(
-              ReplicationGroup.Outcome.Unknown.class, ReplicationGroup.Outcome.Applied.class);
+              ReplicationGroup.RoundOutcome.Unknown.class,
+              ReplicationGroup.RoundOutcome.Applied.class);
       hanging.countDown();
     } finally {
       hanging.countDown();

@@ -4,12 +4,11 @@ import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Fact;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
-import io.ottla.broker.append.ControlOutcome;
 import io.ottla.broker.host.Cluster;
 import io.ottla.broker.host.Deployment;
 import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.store.DataCommand;
-import io.ottla.broker.store.DataResult;
+import io.ottla.broker.store.Outcome;
 import io.ottla.broker.store.PartitionId;
 import io.ottla.broker.store.PartitionReader;
 import io.ottla.broker.store.PartitionReader.Range;
@@ -121,21 +120,21 @@ public final class TrimTopic {
       DataGroup group, Topic topic, int partition, long newStartOffset) {
     var command = new DataCommand.TrimFront(topic.id(), partition, newStartOffset);
     return switch (group.accumulator().submitAndAwait(List.of(command))) {
-      case ControlOutcome.Applied(List<DataResult> results)
-          when results.getFirst() instanceof DataResult.NoSuchPartition ->
+      case Outcome.NotAppended refused when refused.equals(Outcome.NO_SUCH_PARTITION) ->
           Answer.refused(
               RefusalCode.TOPIC_NOT_FOUND, "topic " + topic.name() + " was deleted meanwhile");
-      case ControlOutcome.Applied _ ->
+      case Outcome.Done _ ->
           rangeOf(group, topic, partition)
               .map(Answer::ok)
               .orElseGet(() -> noLeader(topic, partition));
-      case ControlOutcome.NotApplied _ -> noLeader(topic, partition);
-      case ControlOutcome.Unknown(String reason) ->
+      case Outcome.NotAppended _ -> noLeader(topic, partition);
+      case Outcome.Unknown(String reason) ->
           Answer.refused(
               Refusal.of(
                       RefusalCode.NOT_COMMITTED,
                       "partition %d of topic %s: %s".formatted(partition, topic.name(), reason))
                   .retrySoon());
+      case Outcome other -> throw new IllegalStateException("a trim gave " + other);
     };
   }
 

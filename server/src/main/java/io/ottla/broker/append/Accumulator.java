@@ -1,17 +1,15 @@
 package io.ottla.broker.append;
 
-import io.ottla.broker.append.AppendOutcome.Reason;
 import io.ottla.broker.append.Share.Events;
 import io.ottla.broker.append.Share.Finished;
 import io.ottla.broker.loop.Loop;
-import io.ottla.broker.sequence.CorruptEntryException;
 import io.ottla.broker.store.DataCommand;
-import io.ottla.broker.store.DataResult;
-import io.ottla.broker.store.DataResults;
+import io.ottla.broker.store.Outcome;
+import io.ottla.broker.store.Outcome.Reason;
 import io.ottla.log.batch.RecordBatch;
 import io.ottla.replication.group.ReplicationGroup;
 import io.ottla.replication.group.ReplicationGroup.Leadership;
-import io.ottla.replication.group.ReplicationGroup.Outcome;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -175,8 +173,12 @@ public final class Accumulator implements AutoCloseable {
     return refused;
   }
 
-  /** Queues control commands that are applied together, at most as large as the largest share. */
-  public CompletableFuture<ControlOutcome> submit(List<? extends DataCommand> commands) {
+  /**
+   * Queues control commands that are applied together, at most as large as the largest share. If
+   * the store refuses some, the outcome is the first refusal, and the other commands have their
+   * effect.
+   */
+  public CompletableFuture<Outcome> submit(List<? extends DataCommand> commands) {
     return queue(commands).outcome();
   }
 
@@ -184,7 +186,7 @@ public final class Accumulator implements AutoCloseable {
    * Queues control commands as {@link #submit} does, and waits for their outcome for at most half a
    * minute. Commands that are still queued after that time are withdrawn.
    */
-  public ControlOutcome submitAndAwait(List<? extends DataCommand> commands) {
+  public Outcome submitAndAwait(List<? extends DataCommand> commands) {
     PendingControl pending = queue(commands);
     return pending.await(CONTROL_PATIENCE, () -> withdraw(pending));
   }
@@ -294,7 +296,7 @@ public final class Accumulator implements AutoCloseable {
     rounds.bytes().add(payload.remaining());
     submitted[0] = true;
     long startNanos = System.nanoTime();
-    Outcome outcome = await(new RoundUnderWay(term, group.submit(term, payload)));
+    RoundOutcome outcome = await(new RoundUnderWay(term, group.submit(term, payload)));
     rounds.commitNanos().addSince(startNanos);
     settle(owed, outcome);
   }
@@ -323,7 +325,7 @@ public final class Accumulator implements AutoCloseable {
    * queue behind it. The wait is cut short when a newer leader is ready or the accumulator is
    * closed.
    */
-  private Outcome await(RoundUnderWay round) {
+  private RoundOutcome await(RoundUnderWay round) {
     underWay = round;
     // Checks for events that happened before other threads could see the round.
     if (queue.isClosed()) {
@@ -345,20 +347,16 @@ public final class Accumulator implements AutoCloseable {
     return group.leadership().filter(now -> now.term() > term).isPresent();
   }
 
-  private static void settle(ArrayDeque<Queued> owed, Outcome outcome) {
+  private static void settle(ArrayDeque<Queued> owed, RoundOutcome outcome) {
     switch (outcome) {
-      case Outcome.Applied applied -> {
-        List<DataResult> results;
-        try {
-          results = DataResults.decode(applied.result());
-        } catch (CorruptEntryException e) {
-          throw new IllegalStateException("a result of our own cannot be read", e);
-        }
+      case RoundOutcome.Applied applied -> {
+        @SuppressWarnings("unchecked") // a data group's state is a PartitionStore
+        var results = (List<Outcome>) applied.result();
         settleAll(owed, item -> item.applied(results));
       }
-      case Outcome.NotAppended notAppended ->
+      case RoundOutcome.NotAppended notAppended ->
           settleAll(owed, item -> item.notAppended(Reason.NO_LEADER, notAppended.reason()));
-      case Outcome.Unknown unknown -> settleAll(owed, item -> item.unknown(unknown.reason()));
+      case RoundOutcome.Unknown unknown -> settleAll(owed, item -> item.unknown(unknown.reason()));
     }
   }
 

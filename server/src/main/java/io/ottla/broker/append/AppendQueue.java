@@ -1,6 +1,6 @@
 package io.ottla.broker.append;
 
-import io.ottla.broker.append.AppendOutcome.Reason;
+import io.ottla.broker.store.Outcome.Reason;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

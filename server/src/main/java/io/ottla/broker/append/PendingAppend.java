@@ -1,14 +1,11 @@
 package io.ottla.broker.append;
 
-import io.ottla.broker.append.AppendOutcome.Appended;
-import io.ottla.broker.append.AppendOutcome.Known;
-import io.ottla.broker.append.AppendOutcome.NotAppended;
-import io.ottla.broker.append.AppendOutcome.Reason;
-import io.ottla.broker.append.AppendOutcome.Repeated;
-import io.ottla.broker.append.AppendOutcome.Unknown;
 import io.ottla.broker.append.Share.Condition;
-import io.ottla.broker.sequence.SequenceProgress;
-import io.ottla.broker.store.DataResult;
+import io.ottla.broker.store.Outcome;
+import io.ottla.broker.store.Outcome.Appended;
+import io.ottla.broker.store.Outcome.NotAppended;
+import io.ottla.broker.store.Outcome.Reason;
+import io.ottla.broker.store.Outcome.Unknown;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
@@ -33,7 +30,7 @@ public final class PendingAppend extends Queued {
   /** The index of the share's first record in its batch; set when the share is packed. */
   private int firstRecord;
 
-  private volatile @Nullable AppendOutcome outcome;
+  private volatile @Nullable Outcome outcome;
   private volatile @Nullable Thread waiter;
 
   PendingAppend(Accumulator accumulator, Share share, int sizeBytes, @Nullable ByteBuffer batch) {
@@ -48,7 +45,7 @@ public final class PendingAppend extends Queued {
    * the thread stays interrupted. If the share is still queued then, it is withdrawn and certainly
    * not appended.
    */
-  public AppendOutcome await() {
+  public Outcome await() {
     waiter = Thread.currentThread();
     try {
       while (outcome == null) {
@@ -64,11 +61,11 @@ public final class PendingAppend extends Queued {
     }
   }
 
-  private AppendOutcome expire() {
+  private Outcome expire() {
     if (accumulator.withdraw(this)) {
       notAppended(Reason.TIMED_OUT, "the time is over and it had not been sent");
     }
-    AppendOutcome known = outcome;
+    Outcome known = outcome;
     return known != null ? known : new Unknown("not committed in time");
   }
 
@@ -120,30 +117,12 @@ public final class PendingAppend extends Queued {
   }
 
   @Override
-  void applied(List<DataResult> results) {
-    switch (results.get(commandIndex())) {
-      case DataResult.Appended(long baseOffset, long timeMs) ->
-          settle(new Appended(baseOffset + firstRecord, timeMs));
-      case DataResult.NoSuchPartition() ->
-          notAppended(Reason.NO_SUCH_PARTITION, "the partition does not exist");
-      case DataResult.InvalidBatch() ->
-          notAppended(Reason.INVALID_BATCH, "the batch is not well-formed");
-      case DataResult.Sequence(SequenceProgress progress) -> settle(new Known(progress));
-      case DataResult.SequenceTooOld() ->
-          notAppended(Reason.SEQUENCE_TOO_OLD, "what became of this sequence is forgotten");
-      case DataResult.ProducerExpired() ->
-          notAppended(
-              Reason.PRODUCER_EXPIRED, "the producer was idle for too long and is forgotten");
-      case DataResult.Repeated(long baseOffset) -> settle(new Repeated(baseOffset));
-      case DataResult.AppendedBefore() ->
-          notAppended(Reason.APPENDED_BEFORE, "the partition has these records already");
-      case DataResult.SequenceGap() ->
-          notAppended(Reason.SEQUENCE_GAP, "the producer's records before these are missing");
-      case DataResult.ProducerFenced() ->
-          notAppended(Reason.PRODUCER_FENCED, "the producer has a higher epoch by now");
-      case DataResult.Done(), DataResult.NotCompacted(), DataResult.OffsetsMissing _ ->
-          throw new IllegalStateException("not the answer to an append");
-    }
+  void applied(List<Outcome> results) {
+    Outcome ofBatch = results.get(commandIndex());
+    settle(
+        ofBatch instanceof Appended(long baseOffset, long timeMs)
+            ? new Appended(baseOffset + firstRecord, timeMs)
+            : ofBatch);
   }
 
   @Override
@@ -156,7 +135,7 @@ public final class PendingAppend extends Queued {
     settle(new Unknown(detail));
   }
 
-  private void settle(AppendOutcome settled) {
+  private void settle(Outcome settled) {
     if (outcome == null) {
       outcome = settled;
       LockSupport.unpark(waiter);

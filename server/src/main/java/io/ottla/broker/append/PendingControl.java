@@ -1,9 +1,9 @@
 package io.ottla.broker.append;
 
-import io.ottla.broker.append.AppendOutcome.Reason;
 import io.ottla.broker.store.DataCommand;
 import io.ottla.broker.store.DataEntry;
-import io.ottla.broker.store.DataResult;
+import io.ottla.broker.store.Outcome;
+import io.ottla.broker.store.Outcome.Reason;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -16,7 +16,7 @@ import java.util.function.BooleanSupplier;
 final class PendingControl extends Queued {
   private final List<DataCommand> commands;
   private final int sizeBytes;
-  private final CompletableFuture<ControlOutcome> outcome = new CompletableFuture<>();
+  private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
 
   PendingControl(List<? extends DataCommand> commands) {
     this.commands = List.copyOf(commands);
@@ -31,7 +31,7 @@ final class PendingControl extends Queued {
     return commands;
   }
 
-  CompletableFuture<ControlOutcome> outcome() {
+  CompletableFuture<Outcome> outcome() {
     return outcome;
   }
 
@@ -41,7 +41,7 @@ final class PendingControl extends Queued {
    *
    * @param withdraw removes the commands from the queue; returns false if they are no longer queued
    */
-  ControlOutcome await(Duration longest, BooleanSupplier withdraw) {
+  Outcome await(Duration longest, BooleanSupplier withdraw) {
     try {
       return outcome.get(longest.toNanos(), TimeUnit.NANOSECONDS);
     } catch (TimeoutException e) {
@@ -54,11 +54,11 @@ final class PendingControl extends Queued {
     }
   }
 
-  private ControlOutcome expire(BooleanSupplier withdraw) {
+  private Outcome expire(BooleanSupplier withdraw) {
     if (withdraw.getAsBoolean()) {
       notAppended(Reason.TIMED_OUT, "the time is over and it had not been sent");
     }
-    return outcome.getNow(new ControlOutcome.Unknown("not committed in time"));
+    return outcome.getNow(new Outcome.Unknown("not committed in time"));
   }
 
   @Override
@@ -76,19 +76,22 @@ final class PendingControl extends Queued {
   }
 
   @Override
-  void applied(List<DataResult> results) {
+  void applied(List<Outcome> results) {
     int from = commandIndex();
     outcome.complete(
-        new ControlOutcome.Applied(List.copyOf(results.subList(from, from + commands.size()))));
+        results.subList(from, from + commands.size()).stream()
+            .filter(Outcome.NotAppended.class::isInstance)
+            .findFirst()
+            .orElse(Outcome.DONE));
   }
 
   @Override
   void notAppended(Reason reason, String detail) {
-    outcome.complete(new ControlOutcome.NotApplied(detail));
+    outcome.complete(new Outcome.NotAppended(reason, detail));
   }
 
   @Override
   void unknown(String detail) {
-    outcome.complete(new ControlOutcome.Unknown(detail));
+    outcome.complete(new Outcome.Unknown(detail));
   }
 }

@@ -1,7 +1,7 @@
 package io.ottla.broker.append;
 
-import io.ottla.broker.append.AppendOutcome.Reason;
-import io.ottla.broker.store.DataResult;
+import io.ottla.broker.store.Outcome;
+import io.ottla.broker.store.Outcome.Reason;
 import java.util.List;
 
 /**
@@ -19,7 +19,7 @@ abstract sealed class Queued permits PendingAppend, PendingControl {
   abstract boolean accepts(long term);
 
   /** Settles the item after the entry that holds its commands is applied. */
-  abstract void applied(List<DataResult> results);
+  abstract void applied(List<Outcome> results);
 
   /** Settles the item as not appended: no part of it was or will be appended. */
   abstract void notAppended(Reason reason, String detail);

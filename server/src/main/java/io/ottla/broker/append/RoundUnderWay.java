@@ -1,6 +1,6 @@
 package io.ottla.broker.append;
 
-import io.ottla.replication.group.ReplicationGroup.Outcome;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -19,7 +19,7 @@ final class RoundUnderWay {
   private static final Logger LOG = LoggerFactory.getLogger(RoundUnderWay.class);
 
   private final long term;
-  private final CompletableFuture<Outcome> outcome;
+  private final CompletableFuture<RoundOutcome> outcome;
 
   /**
    * Creates a round that was submitted.
@@ -27,7 +27,7 @@ final class RoundUnderWay {
    * @param term the term of the leader that the round was submitted to
    * @param outcome the outcome, which is never an exception; this future is not modified
    */
-  RoundUnderWay(long term, CompletableFuture<Outcome> outcome) {
+  RoundUnderWay(long term, CompletableFuture<RoundOutcome> outcome) {
     this.term = term;
     this.outcome = outcome.copy();
   }
@@ -40,7 +40,7 @@ final class RoundUnderWay {
   void giveUpAfter(Duration patience) {
     var _ =
         outcome.completeOnTimeout(
-            new Outcome.Unknown("its leader never said what became of it"),
+            new RoundOutcome.Unknown("its leader never said what became of it"),
             patience.toNanos(),
             TimeUnit.NANOSECONDS);
   }
@@ -48,7 +48,7 @@ final class RoundUnderWay {
   /**
    * Waits for the outcome. An interrupt does not end the wait, since the callers need an outcome.
    */
-  Outcome await() {
+  RoundOutcome await() {
     while (true) {
       try {
         return outcome.get();

@@ -4,11 +4,11 @@ import io.ottla.backup.BackupHeading;
 import io.ottla.backup.BackupHeading.Range;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
-import io.ottla.broker.append.ControlOutcome;
 import io.ottla.broker.coordinate.GroupRefusals;
 import io.ottla.broker.coordinate.LeaderWait;
 import io.ottla.broker.host.Cluster;
 import io.ottla.broker.serve.DataGroup;
+import io.ottla.broker.store.Outcome;
 import io.ottla.broker.store.PartitionReader;
 import io.ottla.metadata.ClusterIdentity;
 import io.ottla.metadata.ClusterView;
@@ -67,13 +67,12 @@ final class Cut {
    * will never be.
    */
   private static Optional<Refusal> settle(Cluster cluster, DataGroup group) {
-    Answer<ControlOutcome> settled =
+    Answer<Outcome> settled =
         LeaderWait.in(
             cluster,
             () ->
-                group.accumulator().submitAndAwait(List.of())
-                        instanceof ControlOutcome.Applied applied
-                    ? Answer.<ControlOutcome>ok(applied)
+                group.accumulator().submitAndAwait(List.of()).equals(Outcome.DONE)
+                    ? Answer.ok(Outcome.DONE)
                     : Answer.refused(noLeader(group)));
     return settled instanceof Answer.Refused<?>(Refusal refusal)
         ? Optional.of(refusal)

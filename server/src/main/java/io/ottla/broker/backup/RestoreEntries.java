@@ -2,13 +2,11 @@ package io.ottla.broker.backup;
 
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
-import io.ottla.broker.append.ControlOutcome;
 import io.ottla.broker.host.Cluster;
 import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.serve.PartitionWaiters.Waiter;
-import io.ottla.broker.store.DataCommand;
 import io.ottla.broker.store.DataCommand.OfPartition;
-import io.ottla.broker.store.DataResult;
+import io.ottla.broker.store.Outcome;
 import io.ottla.broker.store.PartitionId;
 import java.io.InterruptedIOException;
 import java.time.Duration;
@@ -52,12 +50,10 @@ final class RestoreEntries {
         }
         String reason =
             switch (dataGroup.accumulator().submitAndAwait(commands)) {
-              case ControlOutcome.Applied(List<DataResult> results) -> {
-                requireDone(commands, results);
-                yield "";
-              }
-              case ControlOutcome.NotApplied(String why) -> why;
-              case ControlOutcome.Unknown(String why) -> why;
+              case Outcome.Done _ -> "";
+              case Outcome.Unknown(String why) -> why;
+              case Outcome.NotAppended refused -> reasonToRepeat(refused);
+              case Outcome other -> throw new IllegalStateException("a restore gave " + other);
             };
         if (reason.isEmpty()) {
           return;
@@ -89,22 +85,13 @@ final class RestoreEntries {
             "another node has led meanwhile, so nothing was restored: send the backup again"));
   }
 
-  /** Checks the invariant of a restore: each batch lies at its old offset. */
-  private static void requireDone(List<? extends DataCommand> commands, List<DataResult> results)
-      throws RefusedException {
-    if (results.contains(new DataResult.NoSuchPartition())) {
-      throw abandoned(); // the view here may not show it yet
-    }
-    for (int i = 0; i < commands.size(); i++) {
-      DataResult expected =
-          commands.get(i) instanceof DataCommand.AppendAt append
-              ? new DataResult.Appended(append.baseOffset())
-              : new DataResult.Done();
-      if (!results.get(i).equals(expected)) {
-        throw new IllegalStateException(
-            "a restored partition is not as expected: result=%s expected=%s"
-                .formatted(results.get(i), expected));
-      }
-    }
+  /** Checks the invariant of a restore: the store refuses no batch at its old offset. */
+  private static String reasonToRepeat(Outcome.NotAppended refused) throws RefusedException {
+    return switch (refused.reason()) {
+      case NO_SUCH_PARTITION -> throw abandoned(); // the view here may not show it yet
+      case INVALID_BATCH, DOES_NOT_APPLY ->
+          throw new IllegalStateException("a restored partition is not as expected: " + refused);
+      default -> refused.detail();
+    };
   }
 }

@@ -3,8 +3,6 @@ package io.ottla.broker.coordinate;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
-import io.ottla.broker.append.AppendOutcome;
-import io.ottla.broker.append.ControlOutcome;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.append.Share;
 import io.ottla.broker.coordinate.DecidedRound.Fate;
@@ -12,6 +10,7 @@ import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.broker.store.LedReplica;
+import io.ottla.broker.store.Outcome;
 import io.ottla.broker.time.GuardedClock;
 import io.ottla.groups.Coordinators;
 import io.ottla.groups.GroupCoordinator;
@@ -320,14 +319,14 @@ public final class CoordinatorRunner {
     Optional<String> unknown = Optional.empty();
     try {
       switch (append(sender, round)) {
-        case AppendOutcome.Appended _ -> committed(sender, round);
-        case AppendOutcome.NotAppended refused -> {
+        case Outcome.Appended _ -> committed(sender, round);
+        case Outcome.NotAppended refused -> {
           refused(sender, refused.detail());
           round.settle(Fate.REFUSED);
         }
-        case AppendOutcome.Known _, AppendOutcome.Repeated _ ->
+        case Outcome.Known _, Outcome.Repeated _, Outcome.Done _ ->
             throw new IllegalStateException("nothing was claimed");
-        case AppendOutcome.Unknown outcome -> unknown = Optional.of(outcome.detail());
+        case Outcome.Unknown outcome -> unknown = Optional.of(outcome.detail());
       }
     } finally {
       round.settle(Fate.UNKNOWN); // has no effect once the fate is known
@@ -349,11 +348,10 @@ public final class CoordinatorRunner {
     }
   }
 
-  private AppendOutcome append(Coordination sender, DecidedRound round) {
+  private Outcome append(Coordination sender, DecidedRound round) {
     Optional<Topic> offsets = cluster.view().topic(Names.CONSUMER_OFFSETS);
     if (offsets.isEmpty()) {
-      return new AppendOutcome.NotAppended(
-          AppendOutcome.Reason.NO_SUCH_PARTITION, "the cluster is not ready");
+      return new Outcome.NotAppended(Outcome.Reason.NO_SUCH_PARTITION, "the cluster is not ready");
     }
     List<Event> events = round.events();
     Share share =
@@ -444,10 +442,7 @@ public final class CoordinatorRunner {
     if (leadership.isPresent() && leadership.get().term() > term) {
       return true;
     }
-    return switch (dataGroup.accumulator().submitAndAwait(List.of())) {
-      case ControlOutcome.Applied _ -> true;
-      case ControlOutcome.NotApplied _, ControlOutcome.Unknown _ -> closed;
-    };
+    return dataGroup.accumulator().submitAndAwait(List.of()).equals(Outcome.DONE) || closed;
   }
 
   /** Ends the coordination because the cluster ends. Waiting polls are woken and find that out. */

@@ -7,7 +7,6 @@ import io.ottla.metadata.MetadataCodec;
 import io.ottla.metadata.MetadataCommand;
 import io.ottla.metadata.MetadataResult;
 import io.ottla.replication.group.ReplicationGroup;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -106,14 +105,15 @@ final class MetadataGroup {
         Optional<ReplicationGroup.Leadership> leadership = group.leadership();
         if (leadership.isPresent()) {
           switch (attempt(leadership.get().term(), command, deadlineNanos)) {
-            case ReplicationGroup.Outcome.Applied applied -> {
-              MetadataResult result = result(applied);
+            case ReplicationGroup.RoundOutcome.Applied applied -> {
+              MetadataResult result = (MetadataResult) applied.result();
               return result instanceof MetadataResult.NotInitialized
                   ? Answer.refused(RefusalCode.NOT_READY, "the cluster is still being created")
                   : Answer.ok(result);
             }
-            case ReplicationGroup.Outcome.NotAppended notAppended -> reason = notAppended.reason();
-            case ReplicationGroup.Outcome.Unknown unknown -> {
+            case ReplicationGroup.RoundOutcome.NotAppended notAppended ->
+                reason = notAppended.reason();
+            case ReplicationGroup.RoundOutcome.Unknown unknown -> {
               perhapsMade = true;
               reason = unknown.reason();
               if (!isRepeatable(command)) {
@@ -165,9 +165,10 @@ final class MetadataGroup {
             RefusalCode.NO_LEADER, "the metadata group has no leader; nothing was changed");
   }
 
-  private ReplicationGroup.Outcome attempt(long term, MetadataCommand command, long deadlineNanos)
+  private ReplicationGroup.RoundOutcome attempt(
+      long term, MetadataCommand command, long deadlineNanos)
       throws InterruptedException, TimeoutException {
-    CompletableFuture<ReplicationGroup.Outcome> submitted =
+    CompletableFuture<ReplicationGroup.RoundOutcome> submitted =
         group.submit(term, MetadataCodec.encode(command));
     while (true) {
       boolean isOld = group.leadership().filter(now -> now.term() > term).isPresent();
@@ -180,19 +181,12 @@ final class MetadataGroup {
           throw e;
         }
         if (isOld) {
-          return new ReplicationGroup.Outcome.Unknown("its leader never said what became of it");
+          return new ReplicationGroup.RoundOutcome.Unknown(
+              "its leader never said what became of it");
         }
       } catch (ExecutionException e) {
         throw new IllegalStateException("a submission never fails by exception", e);
       }
-    }
-  }
-
-  private static MetadataResult result(ReplicationGroup.Outcome.Applied applied) {
-    try {
-      return MetadataCodec.decodeResult(applied.result());
-    } catch (IOException e) {
-      throw new IllegalStateException("a result of our own cannot be read", e);
     }
   }
 }

@@ -6,7 +6,7 @@ import io.ottla.broker.node.DeploymentState.Result;
 import io.ottla.replication.RaftBroker;
 import io.ottla.replication.group.GroupSpec;
 import io.ottla.replication.group.ReplicationGroup.Leadership;
-import io.ottla.replication.group.ReplicationGroup.Outcome;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.network.ClusterNetwork;
 import io.ottla.replication.network.RaftBrokerConfig;
 import io.ottla.replication.replica.LedGroup;
@@ -178,14 +178,14 @@ final class DeploymentGroup implements AutoCloseable {
     Leadership leadership =
         group().leadership().orElseThrow(() -> new IOException("this node does not lead"));
     try {
-      Outcome outcome =
+      RoundOutcome outcome =
           group()
               .submit(leadership.term(), ByteBuffer.wrap(NodeJson.write(command)))
               .get(longest.toNanos(), TimeUnit.NANOSECONDS);
       return switch (outcome) {
-        case Outcome.Applied applied -> NodeJson.read(applied.result(), Result.class);
-        case Outcome.NotAppended refused -> throw new IOException(refused.reason());
-        case Outcome.Unknown unknown -> throw new IOException(unknown.reason());
+        case RoundOutcome.Applied applied -> (Result) applied.result();
+        case RoundOutcome.NotAppended refused -> throw new IOException(refused.reason());
+        case RoundOutcome.Unknown unknown -> throw new IOException(unknown.reason());
       };
     } catch (TimeoutException e) {
       throw new IOException("not committed in time", e);

@@ -56,7 +56,7 @@ final class DeploymentState implements ReplicatedState {
   }
 
   @Override
-  public ByteBuffer apply(Entry entry) throws IOException {
+  public Result apply(Entry entry) throws IOException {
     DeploymentCommand command = NodeJson.read(entry.payload(), DeploymentCommand.class);
     Result result = Result.DONE;
     DeploymentView next = view;
@@ -86,7 +86,7 @@ final class DeploymentState implements ReplicatedState {
       }
     }
     publish(next.at(entry.index()));
-    return ByteBuffer.wrap(NodeJson.write(result));
+    return result;
   }
 
   private boolean isListed(DeploymentCommand command) {

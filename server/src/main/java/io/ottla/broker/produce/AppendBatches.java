@@ -5,9 +5,6 @@ import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.append.Accumulator;
 import io.ottla.broker.append.AccumulatorLimits;
-import io.ottla.broker.append.AppendOutcome;
-import io.ottla.broker.append.AppendOutcome.NotAppended;
-import io.ottla.broker.append.AppendOutcome.Reason;
 import io.ottla.broker.append.PendingAppend;
 import io.ottla.broker.append.Share;
 import io.ottla.broker.append.Share.Condition;
@@ -17,6 +14,9 @@ import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.broker.serve.TopicDirectory.TopicRef;
+import io.ottla.broker.store.Outcome;
+import io.ottla.broker.store.Outcome.NotAppended;
+import io.ottla.broker.store.Outcome.Reason;
 import io.ottla.log.batch.BatchCheck;
 import io.ottla.log.batch.BatchVerdict;
 import io.ottla.log.batch.CorruptBatchException;
@@ -219,12 +219,12 @@ public final class AppendBatches {
     private record One(Batch batch, PendingAppend pending, @Nullable NotAppended refused) {}
 
     @Override
-    public List<AppendOutcome> await() {
-      List<AppendOutcome> outcomes = new ArrayList<>(all.size());
+    public List<Outcome> await() {
+      List<Outcome> outcomes = new ArrayList<>(all.size());
       for (One one : all) {
-        AppendOutcome outcome =
+        Outcome outcome =
             one.refused() == null ? orDiskFull(one.batch(), one.pending().await()) : one.refused();
-        if (outcome instanceof AppendOutcome.Appended) {
+        if (outcome instanceof Outcome.Appended) {
           BatchVerdict.Sound sound = one.batch().sound();
           counts.traffic().add(one.batch().topic().id(), sound.recordCount(), sound.eventBytes());
         }
@@ -235,11 +235,11 @@ public final class AppendBatches {
     }
 
     /** A leader may be missing because the disks are full. */
-    private AppendOutcome orDiskFull(Batch batch, AppendOutcome outcome) {
+    private Outcome orDiskFull(Batch batch, Outcome outcome) {
       return outcome instanceof NotAppended(Reason reason, var _) && reason == Reason.NO_LEADER
           ? groupOf(cluster, batch)
               .shortage()
-              .<AppendOutcome>map(shortage -> new NotAppended(Reason.DISK_FULL, shortage))
+              .<Outcome>map(shortage -> new NotAppended(Reason.DISK_FULL, shortage))
               .orElse(outcome)
           : outcome;
     }

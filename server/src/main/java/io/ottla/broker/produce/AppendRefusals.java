@@ -2,13 +2,13 @@ package io.ottla.broker.produce;
 
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
-import io.ottla.broker.append.AppendOutcome;
-import io.ottla.broker.append.AppendOutcome.Appended;
-import io.ottla.broker.append.AppendOutcome.Known;
-import io.ottla.broker.append.AppendOutcome.NotAppended;
-import io.ottla.broker.append.AppendOutcome.Repeated;
-import io.ottla.broker.append.AppendOutcome.Unknown;
 import io.ottla.broker.serve.ServingCluster;
+import io.ottla.broker.store.Outcome;
+import io.ottla.broker.store.Outcome.Appended;
+import io.ottla.broker.store.Outcome.Known;
+import io.ottla.broker.store.Outcome.NotAppended;
+import io.ottla.broker.store.Outcome.Repeated;
+import io.ottla.broker.store.Outcome.Unknown;
 import io.ottla.metadata.Topic;
 
 /** Builds the refusals for shares of one topic that cannot be answered as appended. Immutable. */
@@ -17,10 +17,11 @@ record AppendRefusals(ServingCluster cluster, Topic topic) {
    * Returns the refusal for the outcome of a share. Its {@code appended} says whether the share may
    * have been appended.
    */
-  Refusal of(AppendOutcome outcome, int partition) {
+  Refusal of(Outcome outcome, int partition) {
     String where = "partition " + partition + " of topic " + topic.name() + ": ";
     return switch (outcome) {
-      case Appended appended -> throw new IllegalStateException("an appended share has no refusal");
+      case Appended _, Outcome.Done _ ->
+          throw new IllegalStateException("an appended share has no refusal");
       case Known known -> sequenceReused(partition);
       case Repeated repeated -> throw new IllegalStateException("only finished batches repeat so");
       case Unknown(String detail) ->
@@ -66,7 +67,7 @@ record AppendRefusals(ServingCluster cluster, Topic topic) {
       case INVALID_BATCH -> Refusal.of(RefusalCode.INVALID_REQUEST, detail).notAppended();
       case SEQUENCE_TOO_OLD -> Refusal.of(RefusalCode.SEQUENCE_TOO_OLD, detail).perhapsAppended();
       case PRODUCER_EXPIRED -> Refusal.of(RefusalCode.PRODUCER_EXPIRED, detail).perhapsAppended();
-      case APPENDED_BEFORE, SEQUENCE_GAP, PRODUCER_FENCED ->
+      case DOES_NOT_APPLY, APPENDED_BEFORE, SEQUENCE_GAP, PRODUCER_FENCED ->
           throw new IllegalStateException("only finished batches are refused so: " + detail);
       case NO_SUCH_PARTITION ->
           cluster.view().topic(topic.id()).isPresent()

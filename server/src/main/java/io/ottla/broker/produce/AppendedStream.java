@@ -1,10 +1,6 @@
 package io.ottla.broker.produce;
 
 import io.ottla.broker.answer.Refusal;
-import io.ottla.broker.append.AppendOutcome;
-import io.ottla.broker.append.AppendOutcome.Appended;
-import io.ottla.broker.append.AppendOutcome.Known;
-import io.ottla.broker.append.AppendOutcome.Unknown;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.append.Share;
 import io.ottla.broker.append.Share.Condition;
@@ -12,6 +8,10 @@ import io.ottla.broker.produce.ProduceEvents.StreamRequest;
 import io.ottla.broker.sequence.ProducerClaim;
 import io.ottla.broker.sequence.ProducerClaim.ProducerKey;
 import io.ottla.broker.serve.TopicDirectory.TopicRef;
+import io.ottla.broker.store.Outcome;
+import io.ottla.broker.store.Outcome.Appended;
+import io.ottla.broker.store.Outcome.Known;
+import io.ottla.broker.store.Outcome.Unknown;
 import io.ottla.metadata.Topic;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -85,7 +85,7 @@ final class AppendedStream implements ProduceStream {
       if (noRoom.isPresent()) {
         return noRoom;
       }
-      List<@Nullable AppendOutcome> outcomes =
+      List<@Nullable Outcome> outcomes =
           new Delivery(target.cluster(), target.topic(), shares, deadlineNanos, counts).deliver();
       Optional<Refusal> refusal = settle(sending, outcomes);
       if (refusal.isPresent()) {
@@ -149,13 +149,12 @@ final class AppendedStream implements ProduceStream {
    * Notes the outcome of each share and returns the refusal of a failed share, if any. A share that
    * may have been appended takes precedence over one that certainly was not.
    */
-  private Optional<Refusal> settle(
-      List<StreamedPartition> sent, List<@Nullable AppendOutcome> outcomes) {
+  private Optional<Refusal> settle(List<StreamedPartition> sent, List<@Nullable Outcome> outcomes) {
     Refusal refusal = null;
     boolean perhaps = false;
     for (int k = 0; k < outcomes.size(); k++) {
       StreamedPartition partition = sent.get(k);
-      AppendOutcome outcome = outcomes.get(k);
+      Outcome outcome = outcomes.get(k);
       boolean goesOn =
           switch (outcome) {
             case Appended(long baseOffset, _) -> {

@@ -1,18 +1,18 @@
 package io.ottla.broker.produce;
 
 import io.ottla.broker.append.Accumulator;
-import io.ottla.broker.append.AppendOutcome;
-import io.ottla.broker.append.AppendOutcome.Appended;
-import io.ottla.broker.append.AppendOutcome.Known;
-import io.ottla.broker.append.AppendOutcome.NotAppended;
-import io.ottla.broker.append.AppendOutcome.Reason;
-import io.ottla.broker.append.AppendOutcome.Repeated;
-import io.ottla.broker.append.AppendOutcome.Unknown;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.append.PendingAppend;
 import io.ottla.broker.append.Share;
 import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.serve.ServingCluster;
+import io.ottla.broker.store.Outcome;
+import io.ottla.broker.store.Outcome.Appended;
+import io.ottla.broker.store.Outcome.Known;
+import io.ottla.broker.store.Outcome.NotAppended;
+import io.ottla.broker.store.Outcome.Reason;
+import io.ottla.broker.store.Outcome.Repeated;
+import io.ottla.broker.store.Outcome.Unknown;
 import io.ottla.metadata.Topic;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -44,7 +44,7 @@ final class Delivery {
   private final PendingAppend[] pending;
 
   /** The latest outcomes. Element k is null while share k is under way or was never sent. */
-  private final @Nullable AppendOutcome[] outcomes;
+  private final @Nullable Outcome[] outcomes;
 
   private final @Nullable NotAppended[] refusedBefore;
 
@@ -69,7 +69,7 @@ final class Delivery {
     this.deadlineNanos = deadlineNanos;
     this.counts = counts;
     this.pending = new PendingAppend[shares.size()];
-    this.outcomes = new AppendOutcome[shares.size()];
+    this.outcomes = new Outcome[shares.size()];
     this.refusedBefore = new NotAppended[shares.size()];
     this.perhapsBefore = new Unknown[shares.size()];
   }
@@ -79,7 +79,7 @@ final class Delivery {
    * large, or there is no disk space for it, nothing is sent. The element of that share then says
    * so, and the other elements are null.
    */
-  List<@Nullable AppendOutcome> deliver() {
+  List<@Nullable Outcome> deliver() {
     long startNanos = System.nanoTime();
     for (int k = 0; k < pending.length; k++) {
       Optional<String> shortage = dataGroup(k).shortage();
@@ -174,11 +174,9 @@ final class Delivery {
    * appended is never reported as certainly not appended. Keeps an earlier refusal, since it
    * explains more than the final time-out in the queue.
    */
-  private AppendOutcome combineWithEarlier(int k, AppendOutcome outcome) {
+  private Outcome combineWithEarlier(int k, Outcome outcome) {
     return switch (outcome) {
-      case Appended appended -> appended;
-      case Known known -> known;
-      case Repeated repeated -> repeated;
+      case Appended _, Known _, Repeated _, Outcome.Done _ -> outcome;
       case Unknown unknown -> {
         perhapsBefore[k] = unknown;
         yield unknown;
@@ -212,9 +210,7 @@ final class Delivery {
 
   private boolean isToSend(int k) {
     return switch (outcomes[k]) {
-      case Appended appended -> false;
-      case Known known -> false;
-      case Repeated repeated -> false;
+      case Appended _, Known _, Repeated _, Outcome.Done _ -> false;
       case Unknown unknown -> shares.get(k).claim().isPresent();
       case NotAppended notAppended ->
           switch (notAppended.reason()) {
@@ -224,6 +220,7 @@ final class Delivery {
                 DISK_FULL,
                 TOO_LARGE,
                 INVALID_BATCH,
+                DOES_NOT_APPLY,
                 TIMED_OUT,
                 FAILED,
                 SEQUENCE_TOO_OLD,

@@ -1,6 +1,6 @@
 package io.ottla.broker.produce;
 
-import io.ottla.broker.append.AppendOutcome;
+import io.ottla.broker.store.Outcome;
 import java.util.List;
 
 /** Batches whose append has begun. */
@@ -10,5 +10,5 @@ public interface PendingBatches {
    * Waits for the outcomes, at most until the deadline of the batches. They have the order of the
    * batches. One thread calls this, once.
    */
-  List<AppendOutcome> await();
+  List<Outcome> await();
 }

@@ -2,15 +2,15 @@ package io.ottla.broker.produce;
 
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
-import io.ottla.broker.append.AppendOutcome;
-import io.ottla.broker.append.AppendOutcome.Appended;
-import io.ottla.broker.append.AppendOutcome.Known;
-import io.ottla.broker.append.AppendOutcome.Unknown;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.append.Share;
 import io.ottla.broker.produce.ProduceResult.EventResult;
 import io.ottla.broker.sequence.ProducerClaim;
 import io.ottla.broker.sequence.SequenceProgress;
+import io.ottla.broker.store.Outcome;
+import io.ottla.broker.store.Outcome.Appended;
+import io.ottla.broker.store.Outcome.Known;
+import io.ottla.broker.store.Outcome.Unknown;
 import io.ottla.log.batch.RecordBatch;
 import io.ottla.metadata.Topic;
 import java.util.ArrayList;
@@ -27,7 +27,7 @@ record ProduceAnswer(
     Topic topic,
     Shares shares,
     List<Share> sent,
-    List<@Nullable AppendOutcome> outcomes,
+    List<@Nullable Outcome> outcomes,
     AppendRefusals refusals,
     long timestampMs) {
 
@@ -35,7 +35,7 @@ record ProduceAnswer(
     boolean someAppended = false;
     int failed = -1;
     for (int k = 0; k < outcomes.size(); k++) {
-      AppendOutcome outcome = outcomes.get(k);
+      Outcome outcome = outcomes.get(k);
       if (isAppended(k)) {
         someAppended = true;
       } else if (outcome != null

@@ -2,7 +2,6 @@ package io.ottla.broker.produce;
 
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
-import io.ottla.broker.append.AppendOutcome;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.append.Share;
 import io.ottla.broker.append.Share.Condition;
@@ -11,6 +10,7 @@ import io.ottla.broker.sequence.ProducerClaim.Mark;
 import io.ottla.broker.sequence.ProducerClaim.ProducerKey;
 import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.broker.serve.TopicDirectory.TopicRef;
+import io.ottla.broker.store.Outcome;
 import io.ottla.log.batch.Compression;
 import io.ottla.metadata.Topic;
 import java.time.Duration;
@@ -92,7 +92,7 @@ public final class ProduceEvents {
     if (noRoom.isPresent()) {
       return Answer.refused(noRoom.get());
     }
-    List<@Nullable AppendOutcome> outcomes =
+    List<@Nullable Outcome> outcomes =
         new Delivery(found.cluster(), topic, sent, deadlineNanos, counts).deliver();
     AppendRefusals refusals = new AppendRefusals(found.cluster(), topic);
     return new ProduceAnswer(topic, shares, sent, outcomes, refusals, nowMs).answer();

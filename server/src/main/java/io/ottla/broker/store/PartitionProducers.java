@@ -93,18 +93,18 @@ public final class PartitionProducers {
    *
    * @param nowMs the entry's time, at which the producer is in use
    */
-  @Nullable DataResult refusal(ProducerClaim claim, long nowMs) {
+  @Nullable Outcome refusal(ProducerClaim claim, long nowMs) {
     SequenceWindow window = windows.get(claim.producer());
     if (window == null) {
-      return claim.before().equals(Mark.START) ? null : new DataResult.SequenceTooOld();
+      return claim.before().equals(Mark.START) ? null : Outcome.SEQUENCE_TOO_OLD;
     }
     window.touch(nowMs);
     SequenceProgress progress = window.find(claim.sequence());
     if (progress != null) {
-      return progress.mark().equals(claim.before()) ? null : new DataResult.Sequence(progress);
+      return progress.mark().equals(claim.before()) ? null : new Outcome.Known(progress);
     }
     return window.isForgotten(claim.sequence()) || !claim.before().equals(Mark.START)
-        ? new DataResult.SequenceTooOld()
+        ? Outcome.SEQUENCE_TOO_OLD
         : null;
   }
 

@@ -250,9 +250,9 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
   }
 
   @Override
-  public ByteBuffer apply(Entry entry) throws IOException {
+  public List<Outcome> apply(Entry entry) throws IOException {
     List<DataCommand> commands = DataEntry.decode(entry.payload());
-    List<DataResult> results = new ArrayList<>(commands.size());
+    List<Outcome> results = new ArrayList<>(commands.size());
     for (DataCommand command : commands) {
       results.add(
           switch (command) {
@@ -274,21 +274,21 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
             case ForgetKafkaProducers forget -> producers.forget(forget);
           });
     }
-    return DataResults.encode(results);
+    return Collections.unmodifiableList(results);
   }
 
-  private DataResult append(Append append, Entry entry) throws IOException {
+  private Outcome append(Append append, Entry entry) throws IOException {
     PartitionReplica replica = find(append.topicId(), append.partition());
     if (replica == null) {
-      return new DataResult.NoSuchPartition();
+      return Outcome.NO_SUCH_PARTITION;
     }
     RecordBatch batch;
     try {
       batch = RecordBatch.wrap(append.batch());
     } catch (CorruptBatchException e) {
-      return new DataResult.InvalidBatch();
+      return Outcome.INVALID_BATCH;
     }
-    DataResult refusal = producers.refusal(replica, append.claim(), batch, entry.appendTimeMs());
+    Outcome refusal = producers.refusal(replica, append.claim(), batch, entry.appendTimeMs());
     if (refusal != null) {
       return refusal;
     }
@@ -303,7 +303,7 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
       applyToGroups(batch);
     }
     listener.appended(append.topicId(), append.partition(), replica.endOffset());
-    return new DataResult.Appended(
+    return new Outcome.Appended(
         baseOffset, isStamped ? entry.appendTimeMs() : RecordBatch.OWN_TIMES);
   }
 
@@ -315,50 +315,50 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
     groups.apply(records);
   }
 
-  private DataResult create(CreatePartition create, long firstOffset, long incarnation)
+  private Outcome create(CreatePartition create, long firstOffset, long incarnation)
       throws IOException {
     PartitionId id = new PartitionId(create.topicId(), create.partition());
     if (!partitions.containsKey(id)) {
       partitions.put(id, opener.create(create, firstOffset, incarnation));
       listener.appended(create.topicId(), create.partition(), firstOffset);
     }
-    return new DataResult.Done();
+    return Outcome.DONE;
   }
 
   /**
    * Appends a batch that the partition must have at its own offset. Only one restore writes to the
    * partition, so a partition that reaches further has this batch already.
    */
-  private DataResult appendAt(AppendAt append, Entry entry) throws IOException {
+  private Outcome appendAt(AppendAt append, Entry entry) throws IOException {
     PartitionReplica replica = find(append.topicId(), append.partition());
     if (replica == null) {
-      return new DataResult.NoSuchPartition();
+      return Outcome.NO_SUCH_PARTITION;
     }
     try {
       var _ = RecordBatch.wrap(append.batch());
     } catch (CorruptBatchException e) {
-      return new DataResult.InvalidBatch();
+      return Outcome.INVALID_BATCH;
     }
     if (replica.endOffset() < append.baseOffset()) {
-      return new DataResult.OffsetsMissing(replica.endOffset());
+      return Outcome.offsetsMissing(replica.endOffset());
     }
     if (replica.endOffset() == append.baseOffset()) {
       replica.log().append(append.batch(), (int) entry.term(), entry.appendTimeMs());
       listener.appended(append.topicId(), append.partition(), replica.endOffset());
     }
-    return new DataResult.Appended(append.baseOffset());
+    return new Outcome.Appended(append.baseOffset());
   }
 
-  private DataResult alter(AlterPartition alter) {
+  private Outcome alter(AlterPartition alter) {
     PartitionReplica replica = find(alter.topicId(), alter.partition());
     if (replica == null) {
-      return new DataResult.NoSuchPartition();
+      return Outcome.NO_SUCH_PARTITION;
     }
     replica.configure(alter.config());
-    return new DataResult.Done();
+    return Outcome.DONE;
   }
 
-  private DataResult drop(DropPartition drop) throws IOException {
+  private Outcome drop(DropPartition drop) throws IOException {
     PartitionReplica replica = partitions.remove(new PartitionId(drop.topicId(), drop.partition()));
     if (replica != null) {
       replica.markDropped();
@@ -377,19 +377,19 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
       doomed.add(replica.directoryName());
       listener.dropped(drop.topicId(), drop.partition());
     }
-    return new DataResult.Done();
+    return Outcome.DONE;
   }
 
-  private DataResult trim(TrimFront trim) throws IOException {
+  private Outcome trim(TrimFront trim) throws IOException {
     PartitionReplica replica = find(trim.topicId(), trim.partition());
     if (replica == null) {
-      return new DataResult.NoSuchPartition();
+      return Outcome.NO_SUCH_PARTITION;
     }
     PartitionLog log = replica.log();
     if (trim.newStartOffset() > log.startOffset()) {
       log.trimFront(Math.min(trim.newStartOffset(), log.endOffset()));
     }
-    return new DataResult.Done();
+    return Outcome.DONE;
   }
 
   /**
@@ -399,15 +399,15 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
    * checkpoint that includes this compaction. The leader read all of these batches before it
    * decided, so there is a replica to rebuild from.
    */
-  private DataResult compact(Compact compact) throws IOException {
+  private Outcome compact(Compact compact) throws IOException {
     PartitionReplica replica = find(compact.topicId(), compact.partition());
     if (replica == null) {
-      return new DataResult.NoSuchPartition();
+      return Outcome.NO_SUCH_PARTITION;
     }
     try {
       return replica.config().compacted() && replica.log().compact(compact.compaction())
-          ? new DataResult.Done()
-          : new DataResult.NotCompacted();
+          ? Outcome.DONE
+          : Outcome.NOT_COMPACTED;
     } catch (CorruptBatchException e) {
       throw PartitionOpener.lost(replica.metadata(), e.getMessage());
     }

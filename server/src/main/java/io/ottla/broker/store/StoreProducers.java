@@ -52,30 +52,30 @@ final class StoreProducers {
    *
    * @param nowMs the time of the batch's entry
    */
-  @Nullable DataResult refusal(
+  @Nullable Outcome refusal(
       PartitionReplica replica, Optional<Claim> claim, RecordBatch batch, long nowMs) {
     return switch (claim.orElse(null)) {
       case null -> null;
       case ProducerClaim ofRequest ->
           forgotten.http().contains(ofRequest.producer().producerId())
-              ? new DataResult.ProducerExpired()
+              ? Outcome.PRODUCER_EXPIRED
               : replica.producers().refusal(ofRequest, nowMs);
       case Claim.OfBatch(boolean isOldest) ->
           BatchSequence.isIn(batch)
               ? refusal(replica, BatchSequence.of(batch), isOldest)
-              : new DataResult.InvalidBatch();
+              : Outcome.INVALID_BATCH;
     };
   }
 
-  private @Nullable DataResult refusal(
+  private @Nullable Outcome refusal(
       PartitionReplica replica, BatchSequence sequence, boolean isOldest) {
     return switch (replica.kafkaProducers().judge(sequence, isOldest, forgotten.kafka())) {
       case SequenceVerdict.Next() -> null;
-      case SequenceVerdict.Repeated(long baseOffset) -> new DataResult.Repeated(baseOffset);
-      case SequenceVerdict.AppendedBefore() -> new DataResult.AppendedBefore();
-      case SequenceVerdict.Gap() -> new DataResult.SequenceGap();
-      case SequenceVerdict.Fenced() -> new DataResult.ProducerFenced();
-      case SequenceVerdict.Forgotten() -> new DataResult.ProducerExpired();
+      case SequenceVerdict.Repeated(long baseOffset) -> new Outcome.Repeated(baseOffset);
+      case SequenceVerdict.AppendedBefore() -> Outcome.APPENDED_BEFORE;
+      case SequenceVerdict.Gap() -> Outcome.SEQUENCE_GAP;
+      case SequenceVerdict.Fenced() -> Outcome.PRODUCER_FENCED;
+      case SequenceVerdict.Forgotten() -> Outcome.PRODUCER_EXPIRED;
     };
   }
 
@@ -101,26 +101,26 @@ final class StoreProducers {
     }
   }
 
-  DataResult expire(ExpireProducers expire) {
+  Outcome expire(ExpireProducers expire) {
     for (PartitionReplica replica : partitions) {
       replica.producers().forget(expire.producerIds());
     }
     expire.producerIds().forEach(forgotten.http()::add);
-    return new DataResult.Done();
+    return Outcome.DONE;
   }
 
-  DataResult shorten(ShortenProducers shorten) {
+  Outcome shorten(ShortenProducers shorten) {
     for (PartitionReplica replica : partitions) {
       replica.producers().shorten(shorten.usedBeforeMs(), shorten.keep());
     }
-    return new DataResult.Done();
+    return Outcome.DONE;
   }
 
-  DataResult forget(ForgetKafkaProducers forget) {
+  Outcome forget(ForgetKafkaProducers forget) {
     for (PartitionReplica replica : partitions) {
       forgotten.addKafka(replica.kafkaProducers().forgetIdle(forget.idleBeforeMs()));
     }
-    return new DataResult.Done();
+    return Outcome.DONE;
   }
 
   boolean wouldForget(ShortenProducers shorten) {

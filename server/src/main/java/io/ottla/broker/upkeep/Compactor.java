@@ -1,13 +1,12 @@
 package io.ottla.broker.upkeep;
 
-import io.ottla.broker.append.ControlOutcome;
 import io.ottla.broker.loop.RecurringTask;
 import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.serve.PartitionHolds;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.store.DataCommand;
-import io.ottla.broker.store.DataResult;
 import io.ottla.broker.store.LedReplica;
+import io.ottla.broker.store.Outcome;
 import io.ottla.broker.store.PartitionConfig;
 import io.ottla.broker.store.PartitionId;
 import io.ottla.broker.store.PartitionReader;
@@ -175,9 +174,7 @@ public final class Compactor implements AutoCloseable {
       return false;
     }
     try {
-      return group.accumulator().submitAndAwait(List.of(command))
-              instanceof ControlOutcome.Applied(List<DataResult> results)
-          && results.equals(List.of(new DataResult.Done()));
+      return group.accumulator().submitAndAwait(List.of(command)).equals(Outcome.DONE);
     } finally {
       holds.endRemoval(id);
     }

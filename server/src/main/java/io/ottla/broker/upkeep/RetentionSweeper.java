@@ -1,11 +1,11 @@
 package io.ottla.broker.upkeep;
 
-import io.ottla.broker.append.ControlOutcome;
 import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.serve.PartitionHolds;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.store.DataCommand;
 import io.ottla.broker.store.LedReplica;
+import io.ottla.broker.store.Outcome;
 import io.ottla.broker.store.PartitionConfig;
 import io.ottla.broker.store.PartitionId;
 import io.ottla.broker.store.PartitionReader;
@@ -75,9 +75,11 @@ public final class RetentionSweeper {
           }
         }
       }
-      if (!trims.isEmpty()
-          && group.accumulator().submitAndAwait(trims) instanceof ControlOutcome.Applied) {
-        expiredRecords.addAndGet(records);
+      if (!trims.isEmpty()) {
+        Outcome outcome = group.accumulator().submitAndAwait(trims);
+        if (outcome.equals(Outcome.DONE) || outcome.equals(Outcome.NO_SUCH_PARTITION)) {
+          expiredRecords.addAndGet(records);
+        }
       }
     } finally {
       begun.forEach(holds::endRemoval);

@@ -1,14 +1,14 @@
 package io.ottla.kafka.produce;
 
-import io.ottla.broker.append.AppendOutcome;
-import io.ottla.broker.append.AppendOutcome.Appended;
-import io.ottla.broker.append.AppendOutcome.Known;
-import io.ottla.broker.append.AppendOutcome.NotAppended;
-import io.ottla.broker.append.AppendOutcome.Reason;
-import io.ottla.broker.append.AppendOutcome.Repeated;
-import io.ottla.broker.append.AppendOutcome.Unknown;
 import io.ottla.broker.produce.AppendBatches.Batch;
 import io.ottla.broker.serve.BrokerEndpoint;
+import io.ottla.broker.store.Outcome;
+import io.ottla.broker.store.Outcome.Appended;
+import io.ottla.broker.store.Outcome.Known;
+import io.ottla.broker.store.Outcome.NotAppended;
+import io.ottla.broker.store.Outcome.Reason;
+import io.ottla.broker.store.Outcome.Repeated;
+import io.ottla.broker.store.Outcome.Unknown;
 import io.ottla.broker.store.PartitionRead;
 import io.ottla.broker.store.PartitionReader;
 import io.ottla.broker.store.PartitionReader.Range;
@@ -124,7 +124,7 @@ final class ProduceAnswer {
   }
 
   /** Adds what became of the batches. */
-  void complete(List<Batch> batches, List<AppendOutcome> outcomes) {
+  void complete(List<Batch> batches, List<Outcome> outcomes) {
     notLed.forEach(refusals::refused);
     for (int i = 0; i < outcomes.size(); i++) {
       Batch batch = batches.get(i);
@@ -135,7 +135,8 @@ final class ProduceAnswer {
             response.setBaseOffset(baseOffset).setLogAppendTimeMs(timeMs);
         case Repeated(long baseOffset) ->
             response.setBaseOffset(baseOffset).setLogAppendTimeMs(appendTimeMs(batch, baseOffset));
-        case Known known -> throw new IllegalStateException("not the answer to a batch: " + known);
+        case Known _, Outcome.Done _ ->
+            throw new IllegalStateException("not the answer to a batch: " + outcomes.get(i));
         case NotAppended(Reason reason, String detail) ->
             fail(response, errorOf(reason, batch.topic(), awaited.get(i)), detail);
         case Unknown(String detail) ->
@@ -152,7 +153,7 @@ final class ProduceAnswer {
   }
 
   /** Notes whether the client will send a batch again. A gap explains no further gaps. */
-  private void note(Awaited answered, AppendOutcome outcome) {
+  private void note(Awaited answered, Outcome outcome) {
     Errors error = Errors.forCode(answered.response().errorCode());
     boolean isGap = outcome instanceof NotAppended not && not.reason() == Reason.SEQUENCE_GAP;
     if (error == Errors.NONE) {
@@ -207,7 +208,7 @@ final class ProduceAnswer {
       case OVERLOADED, TIMED_OUT, FAILED -> Errors.REQUEST_TIMED_OUT;
       case DISK_FULL -> Errors.KAFKA_STORAGE_ERROR;
       case TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
-      case INVALID_BATCH -> Errors.INVALID_RECORD;
+      case INVALID_BATCH, DOES_NOT_APPLY -> Errors.INVALID_RECORD;
       case PRODUCER_EXPIRED, SEQUENCE_TOO_OLD -> Errors.UNKNOWN_PRODUCER_ID;
       case APPENDED_BEFORE -> Errors.DUPLICATE_SEQUENCE_NUMBER;
       case SEQUENCE_GAP ->

@@ -1,7 +1,6 @@
 package io.ottla.replication.group;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -27,13 +26,14 @@ public interface ReplicatedState extends AutoCloseable {
   /**
    * Applies the next entry.
    *
-   * @return the result for the submitter, in a buffer of its own, at most a few hundred KiB
+   * @return the result for the submitter, which must be immutable. It is never stored, and never
+   *     leaves this process
    * @throws LostReplicaException if damaged files keep this replica from doing what the other
    *     replicas do. It must be rebuilt, and nothing more is applied to it
    * @throws IOException if this replica's disk failed. Its broker then fails, and the others go on.
    *     A user's mistake is a result, never an exception
    */
-  ByteBuffer apply(Entry entry) throws IOException;
+  Object apply(Entry entry) throws IOException;
 
   /**
    * Copies what a checkpoint at this point needs. Must be fast, since the next entry waits for it.

@@ -27,10 +27,10 @@ public interface ReplicationGroup {
    *     refused if this is no longer the current term
    * @param payload at most {@link #MAX_PAYLOAD_BYTES}. Its bytes must never change again, even
    *     after the answer, because the journal keeps them in memory for followers that lag
-   * @return a future that completes with one of {@link Outcome}'s cases, never exceptionally, on a
-   *     thread that must not be blocked
+   * @return a future that completes with one of {@link RoundOutcome}'s cases, never exceptionally,
+   *     on a thread that must not be blocked
    */
-  CompletableFuture<Outcome> submit(long term, ByteBuffer payload);
+  CompletableFuture<RoundOutcome> submit(long term, ByteBuffer payload);
 
   /**
    * Calls {@code listener} after every change of {@link #leadership}, on a thread that must not be
@@ -50,14 +50,18 @@ public interface ReplicationGroup {
   record Leadership(int brokerId, long term) {}
 
   /** The outcome of a submitted entry. */
-  sealed interface Outcome {
-    /** A majority has the entry on disk, and the leader or another replica has applied it. */
-    record Applied(long index, ByteBuffer result) implements Outcome {}
+  sealed interface RoundOutcome {
+    /**
+     * A majority has the entry on disk, and the leader or another replica has applied it.
+     *
+     * @param result what {@link ReplicatedState#apply} returned, in this process
+     */
+    record Applied(long index, Object result) implements RoundOutcome {}
 
     /** The entry was not committed and never will be. */
-    record NotAppended(String reason) implements Outcome {}
+    record NotAppended(String reason) implements RoundOutcome {}
 
     /** The entry may have been committed, or may still be. */
-    record Unknown(String reason) implements Outcome {}
+    record Unknown(String reason) implements RoundOutcome {}
   }
 }

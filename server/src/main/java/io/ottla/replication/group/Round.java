@@ -1,6 +1,6 @@
 package io.ottla.replication.group;
 
-import io.ottla.replication.group.ReplicationGroup.Outcome;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -33,7 +33,7 @@ public final class Round implements Message {
 
   private final long term;
   private final ByteString payload;
-  private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
+  private final CompletableFuture<RoundOutcome> outcome = new CompletableFuture<>();
 
   /**
    * The entry's index; negative before the entry has one. The monitor guards this field and all
@@ -44,7 +44,7 @@ public final class Round implements Message {
   private boolean givenUp;
 
   /** The outcome that a replica has reported; null before. */
-  private @Nullable Outcome told;
+  private @Nullable RoundOutcome told;
 
   /** True once the round's leader will not answer any more. */
   private boolean orphaned;
@@ -58,7 +58,7 @@ public final class Round implements Message {
     return term;
   }
 
-  public CompletableFuture<Outcome> outcome() {
+  public CompletableFuture<RoundOutcome> outcome() {
     return outcome;
   }
 
@@ -75,8 +75,8 @@ public final class Round implements Message {
   }
 
   /** Called when the leader has applied the entry. */
-  public void applied(long at, ByteBuffer result) {
-    outcome.complete(new Outcome.Applied(at, result));
+  public void applied(long at, Object result) {
+    outcome.complete(new RoundOutcome.Applied(at, result));
   }
 
   /**
@@ -84,7 +84,7 @@ public final class Round implements Message {
    * answer, its answer comes first. Reads that follow the answer go to the leader, which must have
    * applied the entry.
    */
-  public void told(Outcome what) {
+  public void told(RoundOutcome what) {
     synchronized (this) {
       if (told == null) {
         told = what;
@@ -104,7 +104,7 @@ public final class Round implements Message {
     if (!settle(reason)) {
       var _ =
           outcome.completeOnTimeout(
-              new Outcome.Unknown(reason), PATIENCE_MS, TimeUnit.MILLISECONDS);
+              new RoundOutcome.Unknown(reason), PATIENCE_MS, TimeUnit.MILLISECONDS);
     }
   }
 
@@ -113,17 +113,17 @@ public final class Round implements Message {
    */
   public void abandoned(String reason) {
     if (!settle(reason)) {
-      complete(new Outcome.Unknown(reason));
+      complete(new RoundOutcome.Unknown(reason));
     }
   }
 
   /** Completes the round if its outcome is known. Returns whether it is known. */
   private boolean settle(String reason) {
-    Outcome known;
+    RoundOutcome known;
     synchronized (this) {
       orphaned = true;
       givenUp |= index < 0;
-      known = givenUp ? new Outcome.NotAppended(reason) : told;
+      known = givenUp ? new RoundOutcome.NotAppended(reason) : told;
     }
     if (known != null) {
       complete(known);
@@ -135,7 +135,7 @@ public final class Round implements Message {
    * Completes the round on a thread of its own, because Ratis fails requests and applies entries
    * while it holds its locks.
    */
-  private void complete(Outcome what) {
+  private void complete(RoundOutcome what) {
     var _ = outcome.completeAsync(() -> what, Thread::startVirtualThread);
   }
 

@@ -9,7 +9,7 @@ import io.ottla.replication.group.ReplicaStatus;
 import io.ottla.replication.group.ReplicatedState;
 import io.ottla.replication.group.ReplicatedState.Capture;
 import io.ottla.replication.group.ReplicatedState.LostReplicaException;
-import io.ottla.replication.group.ReplicationGroup.Outcome;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.group.Round;
 import io.ottla.replication.journal.Envelope;
 import io.ottla.replication.journal.GroupNote;
@@ -42,7 +42,6 @@ import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -154,7 +153,7 @@ public final class GroupReplica extends JournalledState {
     led.joined(this);
   }
 
-  public CompletableFuture<Outcome> submit(long term, ByteBuffer payload) {
+  public CompletableFuture<RoundOutcome> submit(long term, ByteBuffer payload) {
     return submissions.submit(division(), term, payload);
   }
 
@@ -217,7 +216,7 @@ public final class GroupReplica extends JournalledState {
   public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
     LogEntryProto entry = transaction.getLogEntry();
     ByteString data = entry.getStateMachineLogEntry().getLogData();
-    ByteBuffer result;
+    Object result;
     Throwable failure = null;
     applyTurn.lock();
     try {
@@ -254,7 +253,7 @@ public final class GroupReplica extends JournalledState {
     // Only the leader answers: the others' cache of replies need not hold results.
     boolean answers = transaction.getStateMachineContext() instanceof Round;
     return CompletableFuture.completedFuture(
-        answers ? Message.valueOf(UnsafeByteOperations.unsafeWrap(result)) : Message.EMPTY);
+        answers ? new Submissions.ResultMessage(Objects.requireNonNull(result)) : Message.EMPTY);
   }
 
   /** Called when one of the engine's own entries was committed. */
@@ -264,7 +263,7 @@ public final class GroupReplica extends JournalledState {
     committed(term, index, null);
   }
 
-  private void committed(long term, long index, @Nullable ByteBuffer result) {
+  private void committed(long term, long index, @Nullable Object result) {
     if (!abandoned) {
       led.rounds().committed(term, index, result);
     }

@@ -1,6 +1,7 @@
 package io.ottla.replication.replica;
 
 import io.ottla.replication.group.ReplicationGroup;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -48,15 +49,16 @@ public final class LedGroup implements ReplicationGroup {
   }
 
   @Override
-  public CompletableFuture<Outcome> submit(long term, ByteBuffer payload) {
+  public CompletableFuture<RoundOutcome> submit(long term, ByteBuffer payload) {
     Leader now = leader.get();
     if (now == null || now.leadership().term() != term) {
       return CompletableFuture.completedFuture(
-          new Outcome.NotAppended("term " + term + " has no leader here"));
+          new RoundOutcome.NotAppended("term " + term + " has no leader here"));
     }
     if (payload.remaining() > MAX_PAYLOAD_BYTES) {
       return CompletableFuture.completedFuture(
-          new Outcome.NotAppended("payload of " + payload.remaining() + " bytes is too large"));
+          new RoundOutcome.NotAppended(
+              "payload of " + payload.remaining() + " bytes is too large"));
     }
     return now.replica().submit(term, payload);
   }

@@ -1,8 +1,7 @@
 package io.ottla.replication.replica;
 
-import io.ottla.replication.group.ReplicationGroup.Outcome;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.group.Round;
-import java.nio.ByteBuffer;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
@@ -41,13 +40,13 @@ public final class PlacedRounds {
    *
    * @param result the state's result; null for one of the engine's own entries
    */
-  void committed(long term, long index, @Nullable ByteBuffer result) {
+  void committed(long term, long index, @Nullable Object result) {
     if (rounds.isEmpty()) {
       return;
     }
     Round round = rounds.get(new Place(term, index));
     if (round != null && result != null) {
-      round.told(new Outcome.Applied(index, result.asReadOnlyBuffer()));
+      round.told(new RoundOutcome.Applied(index, result));
     }
     rounds
         .headMap(new Place(term, 0))
@@ -59,8 +58,8 @@ public final class PlacedRounds {
             });
   }
 
-  private static Outcome superseded(Place place) {
-    return new Outcome.NotAppended("a later leader has not got it: index " + place.index());
+  private static RoundOutcome superseded(Place place) {
+    return new RoundOutcome.NotAppended("a later leader has not got it: index " + place.index());
   }
 
   /** Called when no replica is left here that could report an outcome. */

@@ -1,6 +1,6 @@
 package io.ottla.replication.replica;
 
-import io.ottla.replication.group.ReplicationGroup.Outcome;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.group.Round;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -12,6 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
@@ -21,6 +22,7 @@ import org.apache.ratis.protocol.exceptions.NotLeaderException;
 import org.apache.ratis.protocol.exceptions.ResourceUnavailableException;
 import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,6 +45,16 @@ final class Submissions {
   private volatile @Nullable String ended;
 
   /**
+   * Carries an entry's result through the engine by reference, as {@link Round} carries the entry.
+   */
+  record ResultMessage(Object result) implements Message {
+    @Override
+    public ByteString getContent() {
+      return ByteString.EMPTY;
+    }
+  }
+
+  /**
    * @param onError called after an error in the engine. The engine may be between two steps of the
    *     journal, so only a new start may judge the journal
    */
@@ -50,7 +62,8 @@ final class Submissions {
     this.onError = onError;
   }
 
-  CompletableFuture<Outcome> submit(RaftServer.Division division, long term, ByteBuffer payload) {
+  CompletableFuture<RoundOutcome> submit(
+      RaftServer.Division division, long term, ByteBuffer payload) {
     Round round = new Round(term, payload);
     open.add(round);
     var _ = round.outcome().whenComplete((outcome, failure) -> open.remove(round));
@@ -93,8 +106,7 @@ final class Submissions {
     if (failure != null) {
       round.failed(reasonOf(failure));
     } else if (Objects.requireNonNull(reply).isSuccess()) {
-      ByteBuffer result = reply.getMessage().getContent().asReadOnlyByteBuffer();
-      round.applied(reply.getLogIndex(), result);
+      round.applied(reply.getLogIndex(), ((ResultMessage) reply.getMessage()).result());
     } else {
       round.failed(reasonOf(reply.getException()));
     }

@@ -2,14 +2,14 @@ package io.ottla.broker.append;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.broker.append.AppendOutcome.Appended;
-import io.ottla.broker.append.AppendOutcome.NotAppended;
-import io.ottla.broker.append.AppendOutcome.Reason;
-import io.ottla.broker.append.AppendOutcome.Unknown;
 import io.ottla.broker.sequence.Claim;
 import io.ottla.broker.store.DataCommand;
-import io.ottla.broker.store.DataResult;
 import io.ottla.broker.store.KafkaBatches;
+import io.ottla.broker.store.Outcome;
+import io.ottla.broker.store.Outcome.Appended;
+import io.ottla.broker.store.Outcome.NotAppended;
+import io.ottla.broker.store.Outcome.Reason;
+import io.ottla.broker.store.Outcome.Unknown;
 import io.ottla.broker.store.PartitionId;
 import io.ottla.log.batch.Compression;
 import io.ottla.replication.group.ReplicationGroup.Leadership;
@@ -340,9 +340,7 @@ class AccumulatorTest {
     inFlight.succeed();
     group.next().succeed();
 
-    assertThat(outcome.join())
-        .isEqualTo(
-            new ControlOutcome.Applied(List.of(new DataResult.Done(), new DataResult.Done())));
+    assertThat(outcome.join()).isEqualTo(Outcome.DONE);
     assertThat(share.await()).isEqualTo(new Appended(1));
   }
 
@@ -400,7 +398,7 @@ class AccumulatorTest {
   private final class Caller implements Runnable {
     static final int SHARES = 60;
 
-    private record Told(int partition, List<String> values, AppendOutcome outcome) {}
+    private record Told(int partition, List<String> values, Outcome outcome) {}
 
     private final String name;
     private final Random random;
@@ -422,7 +420,7 @@ class AccumulatorTest {
           }
         }
         int partition = random.nextInt(3);
-        AppendOutcome outcome = accumulator.append(share(partition, values)).await();
+        Outcome outcome = accumulator.append(share(partition, values)).await();
         told.add(new Told(partition, List.of(values), outcome));
       }
     }
@@ -432,6 +430,7 @@ class AccumulatorTest {
       for (Told one : told) {
         List<String> log = group.values.get(new PartitionId(TOPIC, one.partition()));
         switch (one.outcome()) {
+          case Outcome.Done _ -> throw new AssertionError("not the outcome of an append");
           case Appended(long baseOffset, _) -> {
             int from = (int) baseOffset;
             assertThat(log.subList(from, from + one.values().size()))
@@ -442,7 +441,7 @@ class AccumulatorTest {
           }
           case NotAppended notAppended ->
               assertThat(log).as("seed %d", seed).doesNotContainAnyElementsOf(one.values());
-          case AppendOutcome.Known _, AppendOutcome.Repeated _ ->
+          case Outcome.Known _, Outcome.Repeated _ ->
               throw new AssertionError("nothing was claimed");
           case Unknown unknown -> {}
         }

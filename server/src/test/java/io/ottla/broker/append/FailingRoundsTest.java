@@ -3,13 +3,15 @@ package io.ottla.broker.append;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.broker.append.AppendOutcome.Appended;
-import io.ottla.broker.append.AppendOutcome.NotAppended;
-import io.ottla.broker.append.AppendOutcome.Reason;
-import io.ottla.broker.append.AppendOutcome.Unknown;
 import io.ottla.broker.store.DataCommand;
+import io.ottla.broker.store.Outcome;
+import io.ottla.broker.store.Outcome.Appended;
+import io.ottla.broker.store.Outcome.NotAppended;
+import io.ottla.broker.store.Outcome.Reason;
+import io.ottla.broker.store.Outcome.Unknown;
 import io.ottla.log.batch.Compression;
 import io.ottla.replication.group.ReplicationGroup;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.AbstractList;
@@ -50,7 +52,7 @@ class FailingRoundsTest {
     }
 
     @Override
-    public CompletableFuture<Outcome> submit(long term, ByteBuffer payload) {
+    public CompletableFuture<RoundOutcome> submit(long term, ByteBuffer payload) {
       if (throwing.getAndSet(false)) {
         var _ = scripted.submit(term, payload); // it may have been appended all the same
         throw new LinkageError("thrown by the test");
@@ -128,10 +130,9 @@ class FailingRoundsTest {
   void anErrorAnswersControlCommandsToo() {
     throwing.set(true);
 
-    ControlOutcome outcome =
-        accumulator.submitAndAwait(List.of(new DataCommand.TrimFront(TOPIC, 0, 1)));
+    Outcome outcome = accumulator.submitAndAwait(List.of(new DataCommand.TrimFront(TOPIC, 0, 1)));
 
-    assertThat(outcome).isInstanceOf(ControlOutcome.Unknown.class);
+    assertThat(outcome).isInstanceOf(Outcome.Unknown.class);
     scripted.next();
     assertGoesOn();
   }
@@ -169,7 +170,7 @@ class FailingRoundsTest {
       caller.join();
     }
     // A round of theirs may still come. It is answered before the one of this later share.
-    AppendOutcome last = accumulator.append(share(List.of(event()), SOON)).await();
+    Outcome last = accumulator.append(share(List.of(event()), SOON)).await();
     over.set(true);
     answering.join();
 
@@ -195,8 +196,8 @@ class FailingRoundsTest {
     Duration brief = Duration.ofMillis(1);
 
     assertThat(new PendingControl(List.of(trim)).await(brief, () -> false))
-        .isInstanceOf(ControlOutcome.Unknown.class);
+        .isInstanceOf(Outcome.Unknown.class);
     assertThat(new PendingControl(List.of(trim)).await(brief, () -> true))
-        .isInstanceOf(ControlOutcome.NotApplied.class);
+        .isInstanceOf(Outcome.NotAppended.class);
   }
 }

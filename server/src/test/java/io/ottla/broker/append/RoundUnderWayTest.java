@@ -2,7 +2,7 @@ package io.ottla.broker.append;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.replication.group.ReplicationGroup.Outcome;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -10,20 +10,20 @@ import org.junit.jupiter.api.Test;
 
 class RoundUnderWayTest {
   private static final Duration BRIEF = Duration.ofMillis(1);
-  private final CompletableFuture<Outcome> submission = new CompletableFuture<>();
+  private final CompletableFuture<RoundOutcome> submission = new CompletableFuture<>();
   private final RoundUnderWay round = new RoundUnderWay(7, submission);
 
   @Test
   void whatIsGivenUpIsUnknownAndItsSubmissionIsLeftAlone() {
     round.giveUpAfter(BRIEF);
 
-    assertThat(round.await()).isInstanceOf(Outcome.Unknown.class);
+    assertThat(round.await()).isInstanceOf(RoundOutcome.Unknown.class);
     assertThat(submission).isNotDone();
   }
 
   @Test
   void anOutcomeThatComesInTimeCounts() {
-    Outcome refused = new Outcome.NotAppended("by the test");
+    RoundOutcome refused = new RoundOutcome.NotAppended("by the test");
     round.giveUpAfter(Duration.ofMinutes(1));
 
     submission.complete(refused);
@@ -33,7 +33,7 @@ class RoundUnderWayTest {
 
   @Test
   void anInterruptLeavesNobodyWithoutAnOutcome() {
-    Outcome refused = new Outcome.NotAppended("by the test");
+    RoundOutcome refused = new RoundOutcome.NotAppended("by the test");
     CompletableFuture.delayedExecutor(20, TimeUnit.MILLISECONDS)
         .execute(() -> submission.complete(refused));
 

@@ -5,12 +5,12 @@ import io.ottla.broker.sequence.ProducerClaim.Mark;
 import io.ottla.broker.sequence.SequenceProgress;
 import io.ottla.broker.store.DataCommand;
 import io.ottla.broker.store.DataEntry;
-import io.ottla.broker.store.DataResult;
-import io.ottla.broker.store.DataResults;
+import io.ottla.broker.store.Outcome;
 import io.ottla.broker.store.PartitionId;
 import io.ottla.log.batch.RecordBatch;
 import io.ottla.log.batch.StoredRecord;
 import io.ottla.replication.group.ReplicationGroup;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -42,7 +42,7 @@ public final class ScriptedGroup implements ReplicationGroup {
   public final class Submitted {
     public final long term;
     public final ByteBuffer payload;
-    private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
+    private final CompletableFuture<RoundOutcome> outcome = new CompletableFuture<>();
 
     private Submitted(long term, ByteBuffer payload) {
       this.term = term;
@@ -58,28 +58,28 @@ public final class ScriptedGroup implements ReplicationGroup {
     }
 
     public void succeed() {
-      ByteBuffer results = DataResults.encode(apply());
-      complete(new Outcome.Applied(1, results));
+
+      complete(new RoundOutcome.Applied(1, apply()));
     }
 
     public void refuse() {
-      complete(new Outcome.NotAppended("refused by the test"));
+      complete(new RoundOutcome.NotAppended("refused by the test"));
     }
 
     public void loseTrack(boolean applied) {
       if (applied) {
         apply();
       }
-      complete(new Outcome.Unknown("lost by the test"));
+      complete(new RoundOutcome.Unknown("lost by the test"));
     }
 
-    private void complete(Outcome result) {
+    private void complete(RoundOutcome result) {
       inFlight.decrementAndGet();
       outcome.complete(result);
     }
 
-    private List<DataResult> apply() {
-      List<DataResult> results = new ArrayList<>();
+    private List<Outcome> apply() {
+      List<Outcome> results = new ArrayList<>();
       for (DataCommand command : commands()) {
         results.add(applyTo(command));
       }
@@ -87,12 +87,12 @@ public final class ScriptedGroup implements ReplicationGroup {
     }
   }
 
-  private DataResult applyTo(DataCommand command) {
+  private Outcome applyTo(DataCommand command) {
     if (!(command instanceof DataCommand.Append append)) {
-      return new DataResult.Done();
+      return Outcome.DONE;
     }
     if (missing.contains(append.partition())) {
-      return new DataResult.NoSuchPartition();
+      return Outcome.NO_SUCH_PARTITION;
     }
     List<String> log =
         values.computeIfAbsent(
@@ -102,7 +102,7 @@ public final class ScriptedGroup implements ReplicationGroup {
       RecordBatch batch = RecordBatch.wrap(append.batch());
       batch.verifyChecksum();
       if (append.claim().orElse(null) instanceof ProducerClaim claim) {
-        DataResult known = claim(append, claim, baseOffset, batch.recordCount());
+        Outcome known = claim(append, claim, baseOffset, batch.recordCount());
         if (known != null) {
           return known;
         }
@@ -113,18 +113,18 @@ public final class ScriptedGroup implements ReplicationGroup {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return new DataResult.Appended(baseOffset);
+    return new Outcome.Appended(baseOffset);
   }
 
   /** Null if the claim is good; it is remembered then. */
-  private DataResult claim(
+  private Outcome claim(
       DataCommand.Append append, ProducerClaim claim, long baseOffset, int count) {
     List<Object> sequence =
         List.of(append.topicId(), append.partition(), claim.producer(), claim.sequence());
     SequenceProgress before = sequences.get(sequence);
     Mark now = before == null ? Mark.START : before.mark();
     if (!now.equals(claim.before())) {
-      return new DataResult.Sequence(before);
+      return new Outcome.Known(before);
     }
     sequences.put(
         sequence,
@@ -175,7 +175,7 @@ public final class ScriptedGroup implements ReplicationGroup {
   }
 
   @Override
-  public CompletableFuture<Outcome> submit(long term, ByteBuffer payload) {
+  public CompletableFuture<RoundOutcome> submit(long term, ByteBuffer payload) {
     inFlight.incrementAndGet();
     Submitted entry = new Submitted(term, payload);
     submitted.add(entry);

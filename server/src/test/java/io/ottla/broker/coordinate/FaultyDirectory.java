@@ -15,6 +15,7 @@ import io.ottla.metadata.ClusterView;
 import io.ottla.metadata.MetadataCommand;
 import io.ottla.metadata.MetadataResult;
 import io.ottla.replication.group.ReplicationGroup;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -94,14 +95,14 @@ final class FaultyDirectory implements TopicDirectory, AutoCloseable {
     }
 
     @Override
-    public CompletableFuture<Outcome> submit(long term, ByteBuffer payload) {
+    public CompletableFuture<RoundOutcome> submit(long term, ByteBuffer payload) {
       return switch (next.getAndUpdate(fault -> fault == Fault.ALL_REFUSED ? fault : Fault.NONE)) {
         case NONE, ERROR -> real.submit(term, payload);
         case REFUSED, ALL_REFUSED ->
-            CompletableFuture.completedFuture(new Outcome.NotAppended("by the test"));
-        case LOST -> CompletableFuture.completedFuture(new Outcome.Unknown("by the test"));
+            CompletableFuture.completedFuture(new RoundOutcome.NotAppended("by the test"));
+        case LOST -> CompletableFuture.completedFuture(new RoundOutcome.Unknown("by the test"));
         case LOST_BUT_APPLIED ->
-            real.submit(term, payload).thenApply(_ -> new Outcome.Unknown("by the test"));
+            real.submit(term, payload).thenApply(_ -> new RoundOutcome.Unknown("by the test"));
         case THROWN -> throw new IllegalStateException("thrown by the test");
       };
     }

@@ -13,7 +13,6 @@ import io.ottla.broker.administer.ControlBroker.StopMode;
 import io.ottla.broker.administer.DeleteTopic;
 import io.ottla.broker.administer.Readiness;
 import io.ottla.broker.answer.Answer;
-import io.ottla.broker.append.AppendOutcome;
 import io.ottla.broker.coordinate.Consuming.Poll;
 import io.ottla.broker.growth.SingleServer;
 import io.ottla.broker.host.Cluster;
@@ -29,6 +28,7 @@ import io.ottla.broker.produce.AppendBatches;
 import io.ottla.broker.produce.ProduceCounts;
 import io.ottla.broker.produce.RegisterProducer;
 import io.ottla.broker.store.KafkaBatches;
+import io.ottla.broker.store.Outcome;
 import io.ottla.broker.store.PartitionConfig;
 import io.ottla.broker.store.PartitionId;
 import io.ottla.disk.Disk;
@@ -84,7 +84,7 @@ class RecoveredMetadataTest {
     long consumer;
     try (Consuming it = open()) {
       kafka = kafkaProducer(it);
-      assertThat(append(it, kafka, "old")).isEqualTo(new AppendOutcome.Appended(0));
+      assertThat(append(it, kafka, "old")).isEqualTo(new Outcome.Appended(0));
       http = value(httpProducer(it));
       consumer = it.poll(Poll.subscribe("t")).consumerId();
       value(it.tryCommit(consumer));
@@ -93,7 +93,7 @@ class RecoveredMetadataTest {
     value(recover(disk, data));
 
     try (Consuming it = open()) {
-      assertThat(append(it, kafkaProducer(it), "new")).isEqualTo(new AppendOutcome.Appended(1));
+      assertThat(append(it, kafkaProducer(it), "new")).isEqualTo(new Outcome.Appended(1));
       assertThat(value(httpProducer(it))).isGreaterThan(http);
       PollResult read = it.poll(Poll.subscribe("t"));
       assertThat(read.consumerId()).isGreaterThan(consumer);
@@ -393,7 +393,7 @@ class RecoveredMetadataTest {
   }
 
   /** Appends the first batch of a Kafka producer. */
-  private static AppendOutcome append(Consuming it, long producer, String value)
+  private static Outcome append(Consuming it, long producer, String value)
       throws InterruptedException {
     var use = new AppendBatches(it.deployment.deployment(), new ProduceCounts());
     Topic topic = topic(it, "t");

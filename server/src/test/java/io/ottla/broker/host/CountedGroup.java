@@ -35,7 +35,7 @@ public final class CountedGroup implements DataGroup, AutoCloseable {
       }
 
       @Override
-      public CompletableFuture<Outcome> submit(long term, ByteBuffer payload) {
+      public CompletableFuture<RoundOutcome> submit(long term, ByteBuffer payload) {
         entries.incrementAndGet();
         return group.submit(term, payload);
       }

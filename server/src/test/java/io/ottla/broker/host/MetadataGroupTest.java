@@ -11,9 +11,11 @@ import io.ottla.metadata.ClusterIdentity;
 import io.ottla.metadata.ClusterMetadata;
 import io.ottla.metadata.ClusterView;
 import io.ottla.metadata.MetadataCommand;
+import io.ottla.metadata.MetadataResult;
 import io.ottla.metadata.TopicConfig;
 import io.ottla.replication.group.Entry;
 import io.ottla.replication.group.ReplicationGroup;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -62,9 +64,9 @@ class MetadataGroupTest {
     }
 
     @Override
-    public CompletableFuture<Outcome> submit(long term, ByteBuffer payload) {
+    public CompletableFuture<RoundOutcome> submit(long term, ByteBuffer payload) {
       submitted.incrementAndGet();
-      return CompletableFuture.completedFuture(new Outcome.Unknown("lost by the test"));
+      return CompletableFuture.completedFuture(new RoundOutcome.Unknown("lost by the test"));
     }
 
     @Override
@@ -111,13 +113,13 @@ class MetadataGroupTest {
     }
 
     @Override
-    public CompletableFuture<Outcome> submit(long ofTerm, ByteBuffer payload) {
+    public CompletableFuture<RoundOutcome> submit(long ofTerm, ByteBuffer payload) {
       return term.getAndIncrement() == 1
           ? new CompletableFuture<>()
-          : CompletableFuture.completedFuture(new Outcome.Applied(2, applied(payload)));
+          : CompletableFuture.completedFuture(new RoundOutcome.Applied(2, applied(payload)));
     }
 
-    private static ByteBuffer applied(ByteBuffer payload) {
+    private static MetadataResult applied(ByteBuffer payload) {
       try {
         return new ClusterMetadata(_ -> {}).apply(new Entry(2, 2, 0, payload));
       } catch (IOException e) {

@@ -37,7 +37,7 @@ class DeploymentStateTest {
 
   private Result apply(DeploymentCommand command) throws IOException {
     ByteBuffer payload = ByteBuffer.wrap(NodeJson.write(command));
-    return NodeJson.read(state.apply(new Entry(++index, 1, 7, payload)), Result.class);
+    return state.apply(new Entry(++index, 1, 7, payload));
   }
 
   private DeploymentView view() {

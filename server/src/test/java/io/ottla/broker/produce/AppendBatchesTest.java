@@ -2,16 +2,16 @@ package io.ottla.broker.produce;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.broker.append.AppendOutcome;
-import io.ottla.broker.append.AppendOutcome.Appended;
-import io.ottla.broker.append.AppendOutcome.NotAppended;
-import io.ottla.broker.append.AppendOutcome.Reason;
-import io.ottla.broker.append.AppendOutcome.Repeated;
 import io.ottla.broker.host.Cluster;
 import io.ottla.broker.host.TestDeployment;
 import io.ottla.broker.host.TestTime;
 import io.ottla.broker.produce.AppendBatches.Batch;
 import io.ottla.broker.store.KafkaBatches;
+import io.ottla.broker.store.Outcome;
+import io.ottla.broker.store.Outcome.Appended;
+import io.ottla.broker.store.Outcome.NotAppended;
+import io.ottla.broker.store.Outcome.Reason;
+import io.ottla.broker.store.Outcome.Repeated;
 import io.ottla.log.batch.BatchVerdict;
 import io.ottla.metadata.Topic;
 import java.nio.ByteBuffer;
@@ -74,8 +74,7 @@ class AppendBatchesTest {
   }
 
   /** Sends as Kafka's producers do: again while the lead moves, as it does after a start. */
-  private AppendOutcome append(
-      TestDeployment deployment, int epoch, int sequence, String... values) {
+  private Outcome append(TestDeployment deployment, int epoch, int sequence, String... values) {
     return Awaitility.await()
         .atMost(Duration.ofSeconds(60))
         .until(
@@ -85,8 +84,7 @@ class AppendBatchesTest {
                     && (reason == Reason.NO_LEADER || reason == Reason.TERM_CHANGED)));
   }
 
-  private AppendOutcome appendOnce(
-      TestDeployment deployment, int epoch, int sequence, String... values)
+  private Outcome appendOnce(TestDeployment deployment, int epoch, int sequence, String... values)
       throws InterruptedException {
     Cluster cluster = deployment.deployment().all().getFirst();
     AppendBatches use = new AppendBatches(deployment.deployment(), counts);
@@ -99,7 +97,7 @@ class AppendBatchesTest {
         .getFirst();
   }
 
-  private static Reason reason(AppendOutcome outcome) {
+  private static Reason reason(Outcome outcome) {
     return ((NotAppended) outcome).reason();
   }
 }

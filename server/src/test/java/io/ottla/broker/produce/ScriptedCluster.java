@@ -84,8 +84,7 @@ final class ScriptedCluster implements ServingCluster, TopicDirectory, AutoClose
   MetadataResult change(MetadataCommand command) {
     try {
       index++;
-      return MetadataCodec.decodeResult(
-          metadata.apply(new Entry(index, 1, 0, MetadataCodec.encode(command))));
+      return metadata.apply(new Entry(index, 1, 0, MetadataCodec.encode(command)));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

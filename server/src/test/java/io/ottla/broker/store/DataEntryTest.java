@@ -8,7 +8,6 @@ import io.ottla.broker.sequence.CorruptEntryException;
 import io.ottla.broker.sequence.ProducerClaim;
 import io.ottla.broker.sequence.ProducerClaim.Mark;
 import io.ottla.broker.sequence.ProducerClaim.ProducerKey;
-import io.ottla.broker.sequence.SequenceProgress;
 import io.ottla.broker.store.DataCommand.AlterPartition;
 import io.ottla.broker.store.DataCommand.Append;
 import io.ottla.broker.store.DataCommand.AppendAt;
@@ -135,33 +134,6 @@ class DataEntryTest {
 
     for (ByteBuffer bad : List.of(newer, longer, shorter, ByteBuffer.allocate(0))) {
       assertThatThrownBy(() -> DataEntry.decode(bad)).isInstanceOf(CorruptEntryException.class);
-    }
-  }
-
-  @Test
-  void resultsComeBackAsTheyWere() throws CorruptEntryException {
-    List<DataResult> results =
-        List.of(
-            new DataResult.Appended(Long.MAX_VALUE),
-            new DataResult.Done(),
-            new DataResult.NoSuchPartition(),
-            new DataResult.InvalidBatch(),
-            new DataResult.NotCompacted(),
-            new DataResult.Sequence(new SequenceProgress(new Mark(3, -4), 5, 9, 4, 77)),
-            new DataResult.SequenceTooOld(),
-            new DataResult.ProducerExpired(),
-            new DataResult.OffsetsMissing(7),
-            new DataResult.Repeated(8),
-            new DataResult.AppendedBefore(),
-            new DataResult.SequenceGap(),
-            new DataResult.ProducerFenced());
-
-    assertThat(DataResults.decode(DataResults.encode(results))).isEqualTo(results);
-    assertThat(DataResults.decode(DataResults.encode(List.of()))).isEmpty();
-    ByteBuffer cut = DataResults.encode(results);
-    for (int limit = 0; limit < cut.limit(); limit++) {
-      ByteBuffer part = cut.duplicate().limit(limit);
-      assertThatThrownBy(() -> DataResults.decode(part)).isInstanceOf(CorruptEntryException.class);
     }
   }
 

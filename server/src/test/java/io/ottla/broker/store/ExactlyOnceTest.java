@@ -191,32 +191,33 @@ class ExactlyOnceTest {
       return connection == connections.get(producer).getLast();
     }
 
-    private DataResult append(ByteBuffer batch) throws IOException {
+    private Outcome append(ByteBuffer batch) throws IOException {
       return apply(new DataCommand.Append(TOPIC, 0, batch, Optional.of(new Claim.OfBatch())));
     }
 
-    private boolean isThere(DataResult result) {
+    private boolean isThere(Outcome result) {
       return switch (result) {
-        case DataResult.Appended _ -> true;
-        case DataResult.Repeated _, DataResult.AppendedBefore _ -> {
+        case Outcome.Appended _ -> true;
+        case Outcome _
+            when result instanceof Outcome.Repeated || result.equals(Outcome.APPENDED_BEFORE) -> {
           repeated++;
           yield true;
         }
-        case DataResult.SequenceGap _ -> {
+        case Outcome _ when result.equals(Outcome.SEQUENCE_GAP) -> {
           gaps++;
           yield false;
         }
-        case DataResult.ProducerFenced _ -> false;
+        case Outcome _ when result.equals(Outcome.PRODUCER_FENCED) -> false;
         default -> throw new AssertionError(hint + ": " + result);
       };
     }
 
-    private DataResult apply(DataCommand command) throws IOException {
+    private Outcome apply(DataCommand command) throws IOException {
       Entry entry =
           new Entry(
               journal.size() + 1, 1, 10L * journal.size(), DataEntry.encode(List.of(command)));
       journal.add(entry);
-      return DataResults.decode(store.apply(entry)).getFirst();
+      return store.apply(entry).getFirst();
     }
 
     private byte[] checkpoint() throws IOException {

@@ -155,16 +155,16 @@ class PartitionStoreCrashTest {
                 100L * journal.size(),
                 DataEntry.encode(commands).asReadOnlyBuffer());
         journal.add(entry);
-        List<DataResult> answered = DataResults.decode(witness.apply(entry));
-        List<DataResult> expected = model.apply(entry, answered);
+        List<Outcome> answered = witness.apply(entry);
+        List<Outcome> expected = model.apply(entry, answered);
         for (int i = 0; i < commands.size(); i++) {
           if (commands.get(i) instanceof DataCommand.Compact
-              && answered.get(i).equals(new DataResult.Done())) {
+              && answered.get(i).equals(Outcome.DONE)) {
             compactions++;
           }
         }
         assertThat(answered).as(hint).isEqualTo(expected);
-        assertThat(DataResults.decode(store.apply(entry))).as(hint).isEqualTo(expected);
+        assertThat(store.apply(entry)).as(hint).isEqualTo(expected);
       }
 
       void beginCheckpoint() {

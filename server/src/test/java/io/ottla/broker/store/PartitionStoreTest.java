@@ -101,14 +101,12 @@ class PartitionStoreTest {
   void aMissingPartitionFailsItsOwnBatchOnly() throws IOException {
     apply(new CreatePartition(LIKED, "liked", 0, CONFIG));
 
-    List<DataResult> results =
+    List<Outcome> results =
         apply(append(LIKED, 1, "x"), append(LIKED, 0, "a", "b"), append(LIKED, 0, "c"));
 
     assertThat(results)
         .containsExactly(
-            new DataResult.NoSuchPartition(),
-            new DataResult.Appended(0),
-            new DataResult.Appended(2));
+            Outcome.NO_SUCH_PARTITION, new Outcome.Appended(0), new Outcome.Appended(2));
     assertThat(heard).containsExactly("0 to 0", "0 to 2", "0 to 3");
   }
 
@@ -117,17 +115,14 @@ class PartitionStoreTest {
     apply(new CreatePartition(LIKED, "liked", 0, CONFIG));
     ByteBuffer cut = batch("a").slice(0, 60);
 
-    List<DataResult> results =
+    List<Outcome> results =
         apply(
             new Append(LIKED, 0, ByteBuffer.allocate(0), Optional.empty()),
             new Append(LIKED, 0, cut, Optional.empty()),
             append(LIKED, 0, "a"));
 
     assertThat(results)
-        .containsExactly(
-            new DataResult.InvalidBatch(),
-            new DataResult.InvalidBatch(),
-            new DataResult.Appended(0));
+        .containsExactly(Outcome.INVALID_BATCH, Outcome.INVALID_BATCH, new Outcome.Appended(0));
   }
 
   @Test
@@ -244,11 +239,11 @@ class PartitionStoreTest {
     Compaction compaction = new Compaction(0, to, Compression.NONE, kept.build());
 
     assertThat(apply(new Compact(LIKED, 0, compaction), new Compact(LIKED, 1, compaction)))
-        .containsExactly(new DataResult.NotCompacted(), new DataResult.NoSuchPartition());
+        .containsExactly(Outcome.NOT_COMPACTED, Outcome.NO_SUCH_PARTITION);
     assertThat(replica.segments()).hasSizeGreaterThan(2);
     apply(new AlterPartition(LIKED, 0, new PartitionConfig(100, 60_000, -1, -1, true)));
     assertThat(apply(new Compact(LIKED, 0, compaction), new Compact(LIKED, 0, compaction)))
-        .containsExactly(new DataResult.Done(), new DataResult.Done());
+        .containsExactly(Outcome.DONE, Outcome.DONE);
     assertThat(replica.segments()).hasSize(2);
     assertThat(replica.segments().getFirst().compactions()).isEqualTo(2);
   }
@@ -343,10 +338,10 @@ class PartitionStoreTest {
     return state;
   }
 
-  private List<DataResult> apply(DataCommand... commands) throws IOException {
+  private List<Outcome> apply(DataCommand... commands) throws IOException {
     index++;
     Entry entry = new Entry(index, 1, index * 10, DataEntry.encode(List.of(commands)));
-    return DataResults.decode(store.apply(entry));
+    return store.apply(entry);
   }
 
   private static Append append(UUID topicId, int partition, String... values) {

@@ -45,19 +45,19 @@ final class StoreModel {
     }
 
     /** Few enough sequences that none is forgotten but by a command. */
-    private DataResult refusal(ProducerClaim claim) {
+    private Outcome refusal(ProducerClaim claim) {
       if (expired.contains(claim.producer().producerId())) {
-        return new DataResult.ProducerExpired();
+        return Outcome.PRODUCER_EXPIRED;
       }
       SequenceProgress progress = sequences.get(Sequence.of(claim));
       long floor = floors.getOrDefault(claim.producer().producerId(), -1L);
       if (progress == null && claim.sequence() <= floor) {
-        return new DataResult.SequenceTooOld();
+        return Outcome.SEQUENCE_TOO_OLD;
       }
       if (progress == null) {
-        return claim.before().line() < 0 ? null : new DataResult.SequenceTooOld();
+        return claim.before().line() < 0 ? null : Outcome.SEQUENCE_TOO_OLD;
       }
-      return progress.mark().equals(claim.before()) ? null : new DataResult.Sequence(progress);
+      return progress.mark().equals(claim.before()) ? null : new Outcome.Known(progress);
     }
 
     private void remember(ProducerClaim claim, long baseOffset, int count) {
@@ -103,19 +103,19 @@ final class StoreModel {
         : Optional.ofNullable(contents.sequences.get(new Contents.Sequence(producerId, sequence)));
   }
 
-  private DataResult expire(DataCommand.ExpireProducers expire) {
+  private Outcome expire(DataCommand.ExpireProducers expire) {
     expired.addAll(expire.producerIds());
     for (Contents contents : partitions.values()) {
       contents.sequences.keySet().removeIf(s -> expired.contains(s.producerId()));
       contents.floors.keySet().removeAll(expired);
     }
-    return new DataResult.Done();
+    return Outcome.DONE;
   }
 
-  private DataResult shorten(DataCommand.ShortenProducers shorten) {
+  private Outcome shorten(DataCommand.ShortenProducers shorten) {
     assertThat(shorten.usedBeforeMs()).as("everybody's").isEqualTo(Long.MAX_VALUE);
     partitions.values().forEach(contents -> contents.shorten(shorten.keep()));
-    return new DataResult.Done();
+    return Outcome.DONE;
   }
 
   long endOffset(PartitionId id) {
@@ -128,28 +128,28 @@ final class StoreModel {
    * @param answered by a replica: the model does not know which segments there are, so it believes
    *     whether a compaction was possible
    */
-  List<DataResult> apply(Entry entry, List<DataResult> answered) throws IOException {
-    List<DataResult> results = new ArrayList<>();
+  List<Outcome> apply(Entry entry, List<Outcome> answered) throws IOException {
+    List<Outcome> results = new ArrayList<>();
     for (DataCommand command : DataEntry.decode(entry.payload())) {
       results.add(
           switch (command) {
             case DataCommand.Compact compact -> compact(compact, answered.get(results.size()));
             case DataCommand.ExpireProducers expire -> expire(expire);
             case DataCommand.ShortenProducers shorten -> shorten(shorten);
-            case DataCommand.ForgetKafkaProducers forget -> new DataResult.Done();
+            case DataCommand.ForgetKafkaProducers forget -> Outcome.DONE;
             case DataCommand.OfPartition ofPartition -> apply(ofPartition);
           });
     }
     return results;
   }
 
-  private DataResult compact(DataCommand.Compact compact, DataResult answered) {
+  private Outcome compact(DataCommand.Compact compact, Outcome answered) {
     Contents contents = partitions.get(new PartitionId(compact.topicId(), compact.partition()));
     if (contents == null) {
-      return new DataResult.NoSuchPartition();
+      return Outcome.NO_SUCH_PARTITION;
     }
-    if (!contents.config.compacted() || !answered.equals(new DataResult.Done())) {
-      return new DataResult.NotCompacted();
+    if (!contents.config.compacted() || !answered.equals(Outcome.DONE)) {
+      return Outcome.NOT_COMPACTED;
     }
     long end = compact.compaction().nextOffset();
     for (long offset = compact.compaction().firstBaseOffset(); offset < end; offset++) {
@@ -165,7 +165,7 @@ final class StoreModel {
     return offset % 3 != 1;
   }
 
-  private DataResult apply(DataCommand.OfPartition command) throws IOException {
+  private Outcome apply(DataCommand.OfPartition command) throws IOException {
     PartitionId id = new PartitionId(command.topicId(), command.partition());
     Contents contents = partitions.get(id);
     switch (command) {
@@ -191,7 +191,7 @@ final class StoreModel {
         if (contents != null) {
           long baseOffset = contents.values.size();
           Optional<ProducerClaim> claimed = append.claim().map(ProducerClaim.class::cast);
-          DataResult refusal = claimed.map(contents::refusal).orElse(null);
+          Outcome refusal = claimed.map(contents::refusal).orElse(null);
           if (refusal != null) {
             return refusal;
           }
@@ -200,7 +200,7 @@ final class StoreModel {
           for (StoredRecord record : RecordBatch.wrap(append.batch()).records()) {
             contents.values.add(text(record));
           }
-          return new DataResult.Appended(baseOffset);
+          return new Outcome.Appended(baseOffset);
         }
       }
       case DataCommand.AlterPartition alter -> {
@@ -220,21 +220,21 @@ final class StoreModel {
         !(command instanceof DataCommand.CreatePartition
             || command instanceof DataCommand.RestorePartition
             || command instanceof DataCommand.DropPartition);
-    return contents == null && needsIt ? new DataResult.NoSuchPartition() : new DataResult.Done();
+    return contents == null && needsIt ? Outcome.NO_SUCH_PARTITION : Outcome.DONE;
   }
 
-  private static DataResult appendAt(Contents contents, DataCommand.AppendAt append)
+  private static Outcome appendAt(Contents contents, DataCommand.AppendAt append)
       throws IOException {
     long endOffset = contents.values.size();
     if (endOffset < append.baseOffset()) {
-      return new DataResult.OffsetsMissing(endOffset);
+      return Outcome.offsetsMissing(endOffset);
     }
     if (endOffset == append.baseOffset()) {
       for (StoredRecord record : RecordBatch.wrap(append.batch()).records()) {
         contents.values.add(text(record));
       }
     }
-    return new DataResult.Appended(append.baseOffset());
+    return new Outcome.Appended(append.baseOffset());
   }
 
   /** Reads everything through the store's reader. */

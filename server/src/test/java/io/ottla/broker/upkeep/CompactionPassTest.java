@@ -4,8 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.broker.store.DataCommand;
 import io.ottla.broker.store.DataEntry;
-import io.ottla.broker.store.DataResult;
-import io.ottla.broker.store.DataResults;
+import io.ottla.broker.store.Outcome;
 import io.ottla.broker.store.PartitionConfig;
 import io.ottla.broker.store.PartitionDirectories;
 import io.ottla.broker.store.PartitionId;
@@ -265,7 +264,7 @@ class CompactionPassTest {
   private boolean compact(DataCommand.Compact command) {
     try {
       entries++;
-      assertThat(apply(command)).isEqualTo(new DataResult.Done());
+      assertThat(apply(command)).isEqualTo(Outcome.DONE);
       assertThat(readTable()).isEqualTo(table);
       return true;
     } catch (IOException e) {
@@ -308,9 +307,9 @@ class CompactionPassTest {
             TOPIC, 0, new PartitionConfig(segmentBytes, Long.MAX_VALUE, -1, -1, true)));
   }
 
-  private DataResult apply(DataCommand command) throws IOException {
+  private Outcome apply(DataCommand command) throws IOException {
     Entry entry = new Entry(++index, 1, nowMs, DataEntry.encode(List.of(command)));
-    return DataResults.decode(store.apply(entry)).getFirst();
+    return store.apply(entry).getFirst();
   }
 
   private List<SegmentSummary> closedSegments() {

@@ -7,7 +7,7 @@ import io.ottla.replication.TestCluster;
 import io.ottla.replication.distant.Machines.Machine;
 import io.ottla.replication.group.ReplicaFiles;
 import io.ottla.replication.group.ReplicationGroup.Leadership;
-import io.ottla.replication.group.ReplicationGroup.Outcome;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.journal.VoteFile;
 import io.ottla.replication.network.Succession;
 import java.io.IOException;
@@ -69,7 +69,7 @@ class DeposedSourceTest {
                               .network
                               .group(Machines.GROUP)
                               .submit(led.get().term(), Machines.bytes(payload)))
-                      instanceof Outcome.Applied;
+                      instanceof RoundOutcome.Applied;
             });
   }
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.replication.distant.Machines.Machine;
 import io.ottla.replication.group.ReplicationGroup;
 import io.ottla.replication.group.ReplicationGroup.Leadership;
-import io.ottla.replication.group.ReplicationGroup.Outcome;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.group.ReplicationSettings;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -156,7 +156,7 @@ class DistantFaultsTest {
         ReplicationGroup group = machine.network.group(Machines.GROUP);
         try {
           switch (Machines.soon(group.submit(leader.get().term(), Machines.bytes(payload)))) {
-            case Outcome.Applied applied -> {
+            case RoundOutcome.Applied applied -> {
               acked.add(payload);
               progress.release();
               lastAcked.accumulateAndGet(applied.index(), Math::max);
@@ -164,8 +164,8 @@ class DistantFaultsTest {
                 anomalies.add(payload + " at " + applied.index() + " begun after " + before);
               }
             }
-            case Outcome.NotAppended _ -> refused.add(payload);
-            case Outcome.Unknown _ -> {}
+            case RoundOutcome.NotAppended _ -> refused.add(payload);
+            case RoundOutcome.Unknown _ -> {}
           }
         } catch (Exception e) {
           anomalies.add(payload + " has no outcome: " + e);

@@ -6,7 +6,7 @@ import io.ottla.replication.RaftBroker;
 import io.ottla.replication.TestCluster;
 import io.ottla.replication.distant.Machines.Machine;
 import io.ottla.replication.group.ReplicationGroup.Leadership;
-import io.ottla.replication.group.ReplicationGroup.Outcome;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.group.ReplicationSettings;
 import io.ottla.replication.network.FirstElection;
 import java.io.IOException;
@@ -54,16 +54,16 @@ class RemoteLinkTest {
             () -> {
               for (int id : ids) {
                 if (machines.ledBy(id).isPresent()) {
-                  Outcome outcome = Machines.soon(submit(machines.machine(id), payload));
-                  assertThat(outcome).isNotInstanceOf(Outcome.Unknown.class);
-                  return outcome instanceof Outcome.Applied;
+                  RoundOutcome outcome = Machines.soon(submit(machines.machine(id), payload));
+                  assertThat(outcome).isNotInstanceOf(RoundOutcome.Unknown.class);
+                  return outcome instanceof RoundOutcome.Applied;
                 }
               }
               return false;
             });
   }
 
-  private static CompletableFuture<Outcome> submit(Machine leader, String payload) {
+  private static CompletableFuture<RoundOutcome> submit(Machine leader, String payload) {
     long term = leader.network.group(Machines.GROUP).leadership().map(Leadership::term).orElse(0L);
     return leader.network.group(Machines.GROUP).submit(term, Machines.bytes(payload));
   }
@@ -73,7 +73,7 @@ class RemoteLinkTest {
     try (Machines machines = startPatient(Duration.ofSeconds(5))) {
       Machine leader = machines.awaitPreferredLeader();
       for (int i = 0; i < 50; i++) {
-        assertThat(Machines.soon(submit(leader, "" + i))).isInstanceOf(Outcome.Applied.class);
+        assertThat(Machines.soon(submit(leader, "" + i))).isInstanceOf(RoundOutcome.Applied.class);
       }
 
       assertThat(machines.awaitAgreement()).hasSize(50).startsWith("0", "1").endsWith("49");
@@ -89,19 +89,19 @@ class RemoteLinkTest {
   void entriesThatAreSentAgainAreNotAckedBeforeTheyAreForced() throws Exception {
     try (Machines machines = startPatient(Duration.ofSeconds(5))) {
       Machine leader = machines.awaitPreferredLeader();
-      assertThat(Machines.soon(submit(leader, "before"))).isInstanceOf(Outcome.Applied.class);
+      assertThat(Machines.soon(submit(leader, "before"))).isInstanceOf(RoundOutcome.Applied.class);
       machines.awaitAgreement();
       machines.isolate(3, true);
       machines.disk.hang(machines.brokerDirectory(2));
 
-      CompletableFuture<Outcome> round = submit(leader, "not forced");
+      CompletableFuture<RoundOutcome> round = submit(leader, "not forced");
 
       Awaitility.await()
           .during(REPLY_LIMIT.multipliedBy(5))
           .atMost(REPLY_LIMIT.multipliedBy(10))
           .until(() -> !round.isDone());
       machines.disk.letGo();
-      assertThat(Machines.soon(round)).isInstanceOf(Outcome.Applied.class);
+      assertThat(Machines.soon(round)).isInstanceOf(RoundOutcome.Applied.class);
       machines.isolate(3, false);
       assertThat(machines.awaitAgreement()).containsExactly("before", "not forced");
     }
@@ -114,13 +114,13 @@ class RemoteLinkTest {
       Optional<Leadership> before = leader.network.group(Machines.GROUP).leadership();
       machines.disk.hang(machines.brokerDirectory(2), machines.brokerDirectory(3));
 
-      CompletableFuture<Outcome> round = submit(leader, "slow");
+      CompletableFuture<RoundOutcome> round = submit(leader, "slow");
 
       Awaitility.await()
           .during(Duration.ofSeconds(5))
           .until(() -> leader.network.group(Machines.GROUP).leadership().equals(before));
       machines.disk.letGo();
-      assertThat(Machines.soon(round)).isInstanceOf(Outcome.Applied.class);
+      assertThat(Machines.soon(round)).isInstanceOf(RoundOutcome.Applied.class);
     }
   }
 
@@ -129,7 +129,7 @@ class RemoteLinkTest {
     try (Machines machines = startPatient(Duration.ofSeconds(10))) {
       Machine leader = machines.awaitPreferredLeader();
 
-      assertThat(Machines.soon(submit(leader, "last"))).isInstanceOf(Outcome.Applied.class);
+      assertThat(Machines.soon(submit(leader, "last"))).isInstanceOf(RoundOutcome.Applied.class);
 
       // Heartbeats would come only every five seconds.
       Awaitility.await()
@@ -144,12 +144,12 @@ class RemoteLinkTest {
       Machine old = machines.awaitPreferredLeader();
       submitUntilApplied(machines, Machines.ALL, "before");
       machines.isolate(old.id, true);
-      CompletableFuture<Outcome> lost = submit(old, "lost");
+      CompletableFuture<RoundOutcome> lost = submit(old, "lost");
 
       submitUntilApplied(machines, List.of(2, 3), "after");
       machines.isolate(old.id, false);
 
-      assertThat(Machines.soon(lost)).isNotInstanceOf(Outcome.Applied.class);
+      assertThat(Machines.soon(lost)).isNotInstanceOf(RoundOutcome.Applied.class);
       assertThat(machines.awaitAgreement()).containsExactly("before", "after");
     }
   }

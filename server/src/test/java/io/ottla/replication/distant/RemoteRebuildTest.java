@@ -6,7 +6,7 @@ import io.ottla.disk.SystemDisk;
 import io.ottla.replication.TestCluster;
 import io.ottla.replication.distant.Machines.Machine;
 import io.ottla.replication.group.ReplicationGroup.Leadership;
-import io.ottla.replication.group.ReplicationGroup.Outcome;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -47,7 +47,7 @@ class RemoteRebuildTest {
       assertThat(
               Machines.soon(
                   leader.network.group(Machines.GROUP).submit(term, Machines.bytes(payload))))
-          .isInstanceOf(Outcome.Applied.class);
+          .isInstanceOf(RoundOutcome.Applied.class);
     }
   }
 

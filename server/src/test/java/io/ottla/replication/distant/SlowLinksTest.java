@@ -3,7 +3,7 @@ package io.ottla.replication.distant;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.group.ReplicationGroup.Leadership;
-import io.ottla.replication.group.ReplicationGroup.Outcome;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.group.ReplicationSettings;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -53,7 +53,7 @@ class SlowLinksTest {
               .network
               .group(Machines.GROUP)
               .submit(elected.orElseThrow().term(), Machines.bytes(payload));
-      assertThat(Machines.soon(round)).isInstanceOf(Outcome.Applied.class);
+      assertThat(Machines.soon(round)).isInstanceOf(RoundOutcome.Applied.class);
     }
 
     assertThat(machines.awaitAgreement()).containsExactly("one", "two", "three");

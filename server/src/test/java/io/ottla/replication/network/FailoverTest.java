@@ -8,7 +8,7 @@ import io.ottla.replication.TestCluster;
 import io.ottla.replication.group.GroupSpec;
 import io.ottla.replication.group.ReplicationGroup;
 import io.ottla.replication.group.ReplicationGroup.Leadership;
-import io.ottla.replication.group.ReplicationGroup.Outcome;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.group.ReplicationSettings;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -159,9 +159,9 @@ class FailoverTest {
         }
         String payload = "entry-" + i;
         switch (cluster.submit(1, payload)) {
-          case Outcome.Applied yes -> applied.add(payload);
-          case Outcome.NotAppended no -> refused.add(payload);
-          case Outcome.Unknown unknown -> {}
+          case RoundOutcome.Applied yes -> applied.add(payload);
+          case RoundOutcome.NotAppended no -> refused.add(payload);
+          case RoundOutcome.Unknown unknown -> {}
         }
       }
       crash.join();
@@ -196,11 +196,11 @@ class FailoverTest {
           .until(() -> followers.stream().allMatch(id -> cluster.network.broker(id).isEmpty()));
 
       ReplicationGroup group = cluster.network.group(1);
-      CompletableFuture<Outcome> inFlight = group.submit(leader.term(), bytes("in flight"));
-      assertThat(inFlight.get(10, TimeUnit.SECONDS)).isInstanceOf(Outcome.Unknown.class);
+      CompletableFuture<RoundOutcome> inFlight = group.submit(leader.term(), bytes("in flight"));
+      assertThat(inFlight.get(10, TimeUnit.SECONDS)).isInstanceOf(RoundOutcome.Unknown.class);
       Awaitility.await().until(() -> group.leadership().isEmpty());
       assertThat(group.submit(leader.term(), bytes("refused")).get(1, TimeUnit.SECONDS))
-          .isInstanceOf(Outcome.NotAppended.class);
+          .isInstanceOf(RoundOutcome.NotAppended.class);
 
       for (Thread crash : crashes) {
         crash.join();
@@ -222,10 +222,10 @@ class FailoverTest {
     try (TestCluster cluster = cluster(1, ReplicationSettings.forTests())) {
       Leadership leader = cluster.awaitPreferredLeader(1);
 
-      Outcome outcome =
+      RoundOutcome outcome =
           cluster.network.group(1).submit(leader.term() - 1, bytes("old")).get(5, TimeUnit.SECONDS);
 
-      assertThat(outcome).isInstanceOf(Outcome.NotAppended.class);
+      assertThat(outcome).isInstanceOf(RoundOutcome.NotAppended.class);
     }
   }
 

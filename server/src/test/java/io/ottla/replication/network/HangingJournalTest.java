@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.replication.HangingDisk;
 import io.ottla.replication.TestCluster;
 import io.ottla.replication.group.ReplicationGroup.Leadership;
-import io.ottla.replication.group.ReplicationGroup.Outcome;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.group.ReplicationSettings;
 import io.ottla.replication.replica.GroupReplica;
 import java.nio.ByteBuffer;
@@ -137,7 +137,7 @@ class HangingJournalTest {
   void aLeaderWhoseFollowersForceSlowlyKeepsItsLeadershipAndItsRound() throws Exception {
     try (TestCluster cluster = cluster(Duration.ofHours(1))) {
       Leadership before = cluster.awaitLeader(1);
-      CompletableFuture<Outcome> round;
+      CompletableFuture<RoundOutcome> round;
       try (disk) {
         disk.hang(cluster.brokerDirectory(2), cluster.brokerDirectory(3));
         round = replica(cluster).submit(before.term(), ByteBuffer.allocate(4));
@@ -148,7 +148,8 @@ class HangingJournalTest {
             .until(() -> cluster.network.group(1).leadership().equals(Optional.of(before)));
       }
 
-      assertThat(round.get(SOON.toSeconds(), TimeUnit.SECONDS)).isInstanceOf(Outcome.Applied.class);
+      assertThat(round.get(SOON.toSeconds(), TimeUnit.SECONDS))
+          .isInstanceOf(RoundOutcome.Applied.class);
     }
   }
 
@@ -159,14 +160,14 @@ class HangingJournalTest {
         disk.hang(cluster.brokerDirectory(1));
         long term = cluster.awaitLeader(1).term();
         GroupReplica leader = replica(cluster);
-        CompletableFuture<Outcome> before = leader.submit(term, ByteBuffer.allocate(4));
+        CompletableFuture<RoundOutcome> before = leader.submit(term, ByteBuffer.allocate(4));
 
         leader.abandon();
 
         assertThat(before.get(SOON.toSeconds(), TimeUnit.SECONDS)).isNotNull();
         assertThat(
                 leader.submit(term, ByteBuffer.allocate(4)).get(SOON.toSeconds(), TimeUnit.SECONDS))
-            .isInstanceOf(Outcome.NotAppended.class);
+            .isInstanceOf(RoundOutcome.NotAppended.class);
       }
     }
   }

@@ -10,7 +10,7 @@ import io.ottla.replication.group.ReplicatedState;
 import io.ottla.replication.group.ReplicatedState.Capture;
 import io.ottla.replication.group.ReplicatedState.LostReplicaException;
 import io.ottla.replication.group.ReplicationGroup.Leadership;
-import io.ottla.replication.group.ReplicationGroup.Outcome;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.group.Round;
 import io.ottla.replication.network.ClusterNetwork;
 import java.io.IOException;
@@ -166,7 +166,8 @@ class GroupReplicaTest {
         .isInstanceOf(StateMachineException.class);
 
     round.failed("refused");
-    assertThat(round.outcome().get(20, TimeUnit.SECONDS)).isInstanceOf(Outcome.NotAppended.class);
+    assertThat(round.outcome().get(20, TimeUnit.SECONDS))
+        .isInstanceOf(RoundOutcome.NotAppended.class);
   }
 
   @Test
@@ -186,7 +187,7 @@ class GroupReplicaTest {
         FakeDivision.proxy(this::ofState, ReplicatedState.class),
         (_, reason, _) -> failures.add(reason));
     isElected(1);
-    CompletableFuture<Outcome> outcome = replica.submit(1, ByteBuffer.allocate(1));
+    CompletableFuture<RoundOutcome> outcome = replica.submit(1, ByteBuffer.allocate(1));
     engine.onSubmit =
         request -> {
           try {
@@ -196,16 +197,18 @@ class GroupReplicaTest {
           }
           return new CompletableFuture<>();
         };
-    CompletableFuture<Outcome> placed = replica.submit(1, ByteBuffer.allocate(1));
+    CompletableFuture<RoundOutcome> placed = replica.submit(1, ByteBuffer.allocate(1));
 
     replica.abandon();
     assertThat(outcome)
         .succeedsWithin(Duration.ofSeconds(20))
-        .isInstanceOf(Outcome.NotAppended.class);
+        .isInstanceOf(RoundOutcome.NotAppended.class);
     assertThat(placed).isNotDone();
     other.apply(0).get();
 
-    assertThat(placed).succeedsWithin(Duration.ofSeconds(20)).isInstanceOf(Outcome.Applied.class);
+    assertThat(placed)
+        .succeedsWithin(Duration.ofSeconds(20))
+        .isInstanceOf(RoundOutcome.Applied.class);
     assertThat(network.group(1).leadership()).isEmpty();
   }
 

@@ -2,7 +2,7 @@ package io.ottla.replication.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.replication.group.ReplicationGroup.Outcome;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.group.Round;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
@@ -22,7 +22,7 @@ class PlacedRoundsTest {
     return round;
   }
 
-  private static Outcome outcome(Round round) throws Exception {
+  private static RoundOutcome outcome(Round round) throws Exception {
     return round.outcome().get(20, TimeUnit.SECONDS);
   }
 
@@ -32,7 +32,7 @@ class PlacedRoundsTest {
 
     rounds.committed(3, 10, RESULT);
 
-    assertThat(outcome(round)).isEqualTo(new Outcome.Applied(10, RESULT));
+    assertThat(outcome(round)).isEqualTo(new RoundOutcome.Applied(10, RESULT));
   }
 
   @Test
@@ -42,8 +42,8 @@ class PlacedRoundsTest {
 
     rounds.committed(4, 10, null);
 
-    assertThat(outcome(there)).isInstanceOf(Outcome.NotAppended.class);
-    assertThat(outcome(behind)).isInstanceOf(Outcome.NotAppended.class);
+    assertThat(outcome(there)).isInstanceOf(RoundOutcome.NotAppended.class);
+    assertThat(outcome(behind)).isInstanceOf(RoundOutcome.NotAppended.class);
   }
 
   @Test
@@ -68,7 +68,7 @@ class PlacedRoundsTest {
     assertThat(round.outcome()).isNotDone();
 
     round.failed("its leader is gone");
-    assertThat(outcome(round)).isEqualTo(new Outcome.Applied(10, RESULT));
+    assertThat(outcome(round)).isEqualTo(new RoundOutcome.Applied(10, RESULT));
   }
 
   @Test
@@ -77,7 +77,7 @@ class PlacedRoundsTest {
 
     round.failed("its leader is gone");
 
-    assertThat(outcome(round)).isInstanceOf(Outcome.NotAppended.class);
+    assertThat(outcome(round)).isInstanceOf(RoundOutcome.NotAppended.class);
     assertThat(round.place(10)).isFalse();
   }
 
@@ -87,6 +87,6 @@ class PlacedRoundsTest {
 
     rounds.abandon("its leader is gone");
 
-    assertThat(outcome(round)).isInstanceOf(Outcome.Unknown.class);
+    assertThat(outcome(round)).isInstanceOf(RoundOutcome.Unknown.class);
   }
 }

@@ -2,7 +2,7 @@ package io.ottla.replication.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.replication.group.ReplicationGroup.Outcome;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.group.Round;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -96,13 +96,13 @@ class RoundOutcomesTest {
     List<Round> found = journal.stream().map(Entry::round).toList();
     for (Round round : submitted) {
       int index = found.indexOf(round);
-      Outcome outcome = round.outcome().get(20, TimeUnit.SECONDS);
+      RoundOutcome outcome = round.outcome().get(20, TimeUnit.SECONDS);
       if (index >= 0) {
         assertThat(outcome)
             .as("seed=%d index=%d", seed, index)
-            .isEqualTo(new Outcome.Applied(index, result(index)));
+            .isEqualTo(new RoundOutcome.Applied(index, result(index)));
       } else {
-        assertThat(outcome).as("seed=%d", seed).isInstanceOf(Outcome.NotAppended.class);
+        assertThat(outcome).as("seed=%d", seed).isInstanceOf(RoundOutcome.NotAppended.class);
       }
     }
   }

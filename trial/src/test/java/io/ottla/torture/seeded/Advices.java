@@ -1,7 +1,7 @@
 package io.ottla.torture.seeded;
 
 import io.ottla.broker.poll.PollResult;
-import io.ottla.broker.store.DataResult;
+import io.ottla.broker.store.Outcome;
 import io.ottla.groups.cursor.Cursor;
 import io.ottla.groups.state.GroupTable;
 import io.ottla.log.batch.Header;
@@ -199,7 +199,7 @@ final class Advices {
 
   static final class NotAppended {
     @Advice.OnMethodEnter
-    static void enter(@Advice.Argument(value = 0, readOnly = false) List<DataResult> results) {
+    static void enter(@Advice.Argument(value = 0, readOnly = false) List<Outcome> results) {
       results = Mutations.asNotAppended(results);
     }
   }

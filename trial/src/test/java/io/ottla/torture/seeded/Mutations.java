@@ -1,8 +1,7 @@
 package io.ottla.torture.seeded;
 
-import io.ottla.broker.append.AppendOutcome;
 import io.ottla.broker.poll.PollResult;
-import io.ottla.broker.store.DataResult;
+import io.ottla.broker.store.Outcome;
 import io.ottla.disk.Disk;
 import io.ottla.disk.DiskFile;
 import io.ottla.groups.GroupRequest;
@@ -133,20 +132,20 @@ public final class Mutations {
     return stale;
   }
 
-  public static List<DataResult> asNotAppended(List<DataResult> results) {
-    if (!chance(4) || !(results.getFirst() instanceof DataResult.Appended)) {
+  public static List<Outcome> asNotAppended(List<Outcome> results) {
+    if (!chance(4) || !(results.getFirst() instanceof Outcome.Appended)) {
       return results;
     }
     fired();
-    return results.stream().<DataResult>map(_ -> new DataResult.NoSuchPartition()).toList();
+    return results.stream().<Outcome>map(_ -> Outcome.NO_SUCH_PARTITION).toList();
   }
 
   /** Settles what failed as if it had been appended somewhere. */
   public static boolean settleAsAppended(Object pending) {
     try {
-      Method settle = pending.getClass().getDeclaredMethod("settle", AppendOutcome.class);
+      Method settle = pending.getClass().getDeclaredMethod("settle", Outcome.class);
       settle.setAccessible(true);
-      settle.invoke(pending, new AppendOutcome.Appended(3));
+      settle.invoke(pending, new Outcome.Appended(3));
       fired();
       return true;
     } catch (ReflectiveOperationException e) {

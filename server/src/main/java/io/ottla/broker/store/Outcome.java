@@ -1,17 +1,48 @@
-package io.ottla.broker.append;
+package io.ottla.broker.store;
 
 import io.ottla.broker.sequence.SequenceProgress;
 import io.ottla.log.batch.RecordBatch;
 
-/** The outcome of a share. Immutable. */
-public sealed interface AppendOutcome {
+/**
+ * The outcome of a {@link DataCommand}, or of one request's share of a batch. Immutable.
+ *
+ * <p>The store gives the outcome of each command that it applies, and all replicas give the same
+ * one. The accumulator gives the outcome of all that did not get so far.
+ */
+public sealed interface Outcome {
+  Outcome DONE = new Done();
+  Outcome NO_SUCH_PARTITION =
+      new NotAppended(Reason.NO_SUCH_PARTITION, "the partition does not exist");
+  Outcome INVALID_BATCH = new NotAppended(Reason.INVALID_BATCH, "the batch is not well-formed");
+  Outcome SEQUENCE_TOO_OLD =
+      new NotAppended(Reason.SEQUENCE_TOO_OLD, "what became of this sequence is forgotten");
+  Outcome PRODUCER_EXPIRED =
+      new NotAppended(
+          Reason.PRODUCER_EXPIRED, "the producer was idle for too long and is forgotten");
+  Outcome APPENDED_BEFORE =
+      new NotAppended(Reason.APPENDED_BEFORE, "the partition has these records already");
+  Outcome SEQUENCE_GAP =
+      new NotAppended(Reason.SEQUENCE_GAP, "the producer's records before these are missing");
+  Outcome PRODUCER_FENCED =
+      new NotAppended(Reason.PRODUCER_FENCED, "the producer has a higher epoch by now");
+  Outcome NOT_COMPACTED =
+      new NotAppended(Reason.DOES_NOT_APPLY, "the partition's policy or its segments have changed");
+
+  /** Returns the refusal of a batch that must begin behind the partition's end. */
+  static Outcome offsetsMissing(long endOffset) {
+    return new NotAppended(Reason.DOES_NOT_APPLY, "the partition ends at offset " + endOffset);
+  }
+
+  /** A control command was carried out, now or earlier. */
+  record Done() implements Outcome {}
+
   /**
    * The share is on disk at a majority of the replicas, and the leader shows it to readers.
    *
    * @param baseOffset the offset of its first record; the others follow without gaps
    * @param appendTimeMs the time that all its records got, or {@link RecordBatch#OWN_TIMES}
    */
-  record Appended(long baseOffset, long appendTimeMs) implements AppendOutcome {
+  record Appended(long baseOffset, long appendTimeMs) implements Outcome {
     /** Creates the result for records that keep their times. */
     public Appended(long baseOffset) {
       this(baseOffset, RecordBatch.OWN_TIMES);
@@ -22,23 +53,23 @@ public sealed interface AppendOutcome {
    * The share was not appended now, as the partition already has events of its sequence. These may
    * be all events of the share, some of them, or different ones.
    */
-  record Known(SequenceProgress progress) implements AppendOutcome {}
+  record Known(SequenceProgress progress) implements Outcome {}
 
   /**
    * The share was not appended now, as the partition already has exactly this batch.
    *
    * @param baseOffset the offset of its first record
    */
-  record Repeated(long baseOffset) implements AppendOutcome {}
+  record Repeated(long baseOffset) implements Outcome {}
 
   /**
    * The share was not and will not be appended by this attempt. Only the reason may tell whether an
    * earlier attempt appended it.
    */
-  record NotAppended(Reason reason, String detail) implements AppendOutcome {}
+  record NotAppended(Reason reason, String detail) implements Outcome {}
 
   /** The share may have been appended, or may still be. */
-  record Unknown(String detail) implements AppendOutcome {}
+  record Unknown(String detail) implements Outcome {}
 
   /** The reasons for which nothing was appended. */
   enum Reason {
@@ -59,6 +90,8 @@ public sealed interface AppendOutcome {
     NO_SUCH_PARTITION,
     /** The bytes are not a record batch. */
     INVALID_BATCH,
+    /** The partition is not as a control command expects it. */
+    DOES_NOT_APPLY,
     /** The deadline passed while the share was still queued. */
     TIMED_OUT,
     /** The outcome of this sequence is no longer remembered. */
