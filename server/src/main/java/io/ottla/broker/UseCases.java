@@ -1,30 +1,26 @@
 package io.ottla.broker;
 
+import static io.ottla.access.right.Action.CONSUME;
+import static io.ottla.access.right.Action.DESCRIBE;
+import static io.ottla.access.right.Action.OPERATE;
+import static io.ottla.access.right.Action.PRODUCE;
+
 import io.ottla.access.right.Action;
 import io.ottla.access.right.Rights;
-import io.ottla.broker.administer.AlterCluster;
-import io.ottla.broker.administer.AlterTopic;
-import io.ottla.broker.administer.ControlBroker;
-import io.ottla.broker.administer.CreateCluster;
-import io.ottla.broker.administer.CreateTopic;
-import io.ottla.broker.administer.DeleteCluster;
-import io.ottla.broker.administer.DeleteTopic;
+import io.ottla.broker.administer.AdministerNodes;
+import io.ottla.broker.administer.Clusters;
 import io.ottla.broker.administer.DescribeClusters;
-import io.ottla.broker.administer.DescribeNodes;
 import io.ottla.broker.administer.DescribeTopics;
 import io.ottla.broker.administer.Readiness;
-import io.ottla.broker.administer.ReplaceNode;
+import io.ottla.broker.administer.Topics;
 import io.ottla.broker.administer.TrimTopic;
 import io.ottla.broker.backup.BackupCluster;
 import io.ottla.broker.backup.RestoreBackup;
 import io.ottla.broker.check.CheckCluster;
-import io.ottla.broker.consumer.CreateConsumer;
-import io.ottla.broker.consumer.DeleteConsumer;
+import io.ottla.broker.consumer.Consumers;
 import io.ottla.broker.consumer.DeleteGroup;
-import io.ottla.broker.consumer.DescribeConsumer;
 import io.ottla.broker.consumer.DescribeConsumers;
 import io.ottla.broker.consumer.DescribeGroups;
-import io.ottla.broker.consumer.HeartbeatConsumer;
 import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.fetch.DescribeVolume;
 import io.ottla.broker.fetch.FetchBatches;
@@ -62,188 +58,238 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The use cases of one deployment, with the coordinators of its consumer groups and the recorder of
- * its activity. Immutable. Closing it closes these.
+ * The use cases of one deployment, and the right that each needs. Thread-safe.
+ *
+ * <p>A method that takes the caller's rights returns a small object for one request, which finds
+ * only what those rights cover. All state lives here, once for all callers.
+ *
+ * <p>A method without rights returns a use case about the whole deployment. The door checks the
+ * right before it calls one.
  */
-public record UseCases(
-    Foundation foundation,
-    CreateCluster createCluster,
-    DescribeClusters describeClusters,
-    CheckCluster checkCluster,
-    BackupCluster backupCluster,
-    RestoreBackup restoreBackup,
-    AlterCluster alterCluster,
-    DeleteCluster deleteCluster,
-    ControlBroker controlBroker,
-    CreateTopic createTopic,
-    DescribeTopics describeTopics,
-    SummarizeTopics summarizeTopics,
-    DescribeVolume describeVolume,
-    DescribeHistory describeHistory,
-    AlterTopic alterTopic,
-    TrimTopic trimTopic,
-    DeleteTopic deleteTopic,
-    ProduceEvents produceEvents,
-    AppendBatches appendBatches,
-    AllocateProducerId allocateProducerId,
-    RegisterProducer registerProducer,
-    DescribeProducers describeProducers,
-    FetchEvents fetchEvents,
-    FetchBatches fetchBatches,
-    FindOffsets findOffsets,
-    PollEvents pollEvents,
-    StreamEvents streamEvents,
-    SearchEvents searchEvents,
-    CommitOffsets commitOffsets,
-    DescribeOffsets describeOffsets,
-    CreateConsumer createConsumer,
-    DescribeConsumer describeConsumer,
-    DescribeConsumers describeConsumers,
-    DeleteConsumer deleteConsumer,
-    HeartbeatConsumer heartbeatConsumer,
-    SeekConsumer seekConsumer,
-    DescribeGroups describeGroups,
-    DeleteGroup deleteGroup,
-    GroupMembership groupMembership,
-    GroupOffsets groupOffsets,
-    CoordinatedGroups coordinatedGroups,
-    DescribeNodes describeNodes,
-    ReplaceNode replaceNode,
-    Readiness readiness,
-    ObserveDeployment observeDeployment)
-    implements AutoCloseable {
+public final class UseCases implements AutoCloseable {
+  private final Deployment deployment;
+  private final InstantSource clock;
+  private final GroupCoordinators coordinators;
+  private final LagTimes lagTimes;
+  private final ActivityRecorder activity;
+  private final BatchReader batches = new BatchReader();
+  private final TopicPatterns patterns = new TopicPatterns();
+  private final ProduceEvents produce;
+  private final AllocateProducerId producerIds;
+  private final PollEvents poll;
+  private final StreamEvents stream;
+  private final CommitOffsets commit;
+  private final Clusters clusters;
+  private final Topics topics;
+  private final TrimTopic trimTopic;
+  private final CheckCluster checkCluster;
+  private final BackupCluster backupCluster;
+  private final RestoreBackup restoreBackup;
+  private final AdministerNodes administerNodes;
+  private final Readiness readiness;
+  private final ObserveDeployment observeDeployment;
 
-  /** Creates all use cases over one deployment, and starts its coordinators and its recorder. */
-  public static UseCases of(Deployment deployment, InstantSource clock) {
-    GroupCoordinators coordinators = GroupCoordinators.start(deployment);
-    BatchReader batches = new BatchReader();
-    ProduceEvents produce = new ProduceEvents(deployment, clock);
-    ActivityRecorder activity =
+  private UseCases(
+      Deployment deployment,
+      InstantSource clock,
+      GroupCoordinators coordinators,
+      LagTimes lagTimes) {
+    this.deployment = deployment;
+    this.clock = clock;
+    this.coordinators = coordinators;
+    this.lagTimes = lagTimes;
+    produce = new ProduceEvents(deployment, clock);
+    producerIds = new AllocateProducerId(deployment);
+    poll = new PollEvents(deployment, coordinators, batches);
+    stream = new StreamEvents(deployment, coordinators, batches);
+    commit = new CommitOffsets(deployment, coordinators);
+    clusters = new Clusters(deployment);
+    topics = new Topics(deployment);
+    trimTopic = new TrimTopic(deployment);
+    checkCluster = new CheckCluster(deployment);
+    backupCluster = new BackupCluster(deployment);
+    restoreBackup = new RestoreBackup(deployment, coordinators);
+    administerNodes = new AdministerNodes(deployment);
+    readiness = new Readiness(deployment);
+    observeDeployment = new ObserveDeployment(deployment, lagTimes);
+    activity =
         new ActivityRecorder(
             deployment,
             () -> deployment.nodes().map(Nodes::isLeading).orElse(true),
             produce.counts().traffic(),
             batches.traffic(),
             new ActivityRecorder.Clocks(System::nanoTime, clock));
-    activity.start();
-    return new Foundation(
-            deployment,
-            clock,
-            coordinators,
-            batches,
-            activity,
-            LagTimes.start(deployment),
-            new BackupCluster(deployment),
-            new RestoreBackup(deployment, coordinators),
-            produce,
-            new AllocateProducerId(deployment),
-            new PollEvents(deployment, coordinators, batches),
-            new StreamEvents(deployment, coordinators, batches),
-            new CommitOffsets(deployment, coordinators),
-            new TopicPatterns())
-        .useCases(Rights.ALL);
+  }
+
+  /** Creates the use cases, and starts the coordinators and recorders that {@link #close} ends. */
+  public static UseCases of(Deployment deployment, InstantSource clock) {
+    var all =
+        new UseCases(
+            deployment, clock, GroupCoordinators.start(deployment), LagTimes.start(deployment));
+    all.activity.start();
+    return all;
   }
 
   /** Returns the clusters that this process serves, whoever calls. */
   public List<ServingCluster> servedClusters() {
-    return foundation.deployment().clusters();
+    return deployment.clusters();
   }
 
   /** Returns the nodes over which the deployment is spread; empty if there is only this one. */
   public Optional<Nodes> nodes() {
-    return foundation.deployment().nodes();
+    return deployment.nodes();
   }
 
-  /**
-   * Returns the same use cases for a caller with these rights. They stand on the same deployment
-   * and coordinators; only the original instance is closed.
-   */
-  public UseCases seenWith(Rights rights) {
-    return foundation.useCases(rights);
+  public Clusters clusters() {
+    return clusters;
   }
 
-  /** Everything that the use cases of all callers share, and all use cases that have a state. */
-  record Foundation(
-      Deployment deployment,
-      InstantSource clock,
-      GroupCoordinators coordinators,
-      BatchReader batches,
-      ActivityRecorder activity,
-      LagTimes lagTimes,
-      BackupCluster backup,
-      RestoreBackup restore,
-      ProduceEvents produce,
-      AllocateProducerId producerIds,
-      PollEvents poll,
-      StreamEvents stream,
-      CommitOffsets commit,
-      TopicPatterns patterns) {
+  public Topics topics() {
+    return topics;
+  }
 
-    /** Returns the topics and clusters as a caller with these rights finds them for this action. */
-    private TopicDirectory directory(Rights rights, Action action) {
-      Permit permit = new Permit(rights, action);
-      return permit.isUnlimited() ? deployment : new PermittedDirectory(deployment, permit);
-    }
+  public TrimTopic trimTopic() {
+    return trimTopic;
+  }
 
-    /** Returns the use cases; each is given the action for which it needs a right. */
-    UseCases useCases(Rights rights) {
-      TopicDirectory produced = directory(rights, Action.PRODUCE);
-      TopicDirectory consumed = directory(rights, Action.CONSUME);
-      TopicDirectory described = directory(rights, Action.DESCRIBE);
-      Permit seen = new Permit(rights, Action.DESCRIBE);
-      return new UseCases(
-          this,
-          new CreateCluster(deployment),
-          new DescribeClusters(deployment, seen),
-          new CheckCluster(deployment),
-          backup,
-          restore,
-          new AlterCluster(deployment),
-          new DeleteCluster(deployment),
-          new ControlBroker(deployment),
-          new CreateTopic(deployment),
-          new DescribeTopics(deployment, seen),
-          new SummarizeTopics(described, activity.lastHour()),
-          new DescribeVolume(described, clock),
-          new DescribeHistory(described, coordinators, activity.lastHour()),
-          new AlterTopic(deployment),
-          new TrimTopic(deployment),
-          new DeleteTopic(deployment),
-          produce.with(produced),
-          new AppendBatches(produced, produce.counts()),
-          producerIds.with(produced),
-          new RegisterProducer(produced),
-          new DescribeProducers(described),
-          new FetchEvents(consumed, batches),
-          new FetchBatches(consumed, batches.traffic()),
-          new FindOffsets(described),
-          poll.with(consumed),
-          stream.with(consumed),
-          new SearchEvents(consumed, batches.traffic()),
-          commit.with(consumed),
-          new DescribeOffsets(described, coordinators),
-          new CreateConsumer(consumed, coordinators),
-          new DescribeConsumer(described, coordinators),
-          new DescribeConsumers(described, coordinators),
-          new DeleteConsumer(consumed, coordinators),
-          new HeartbeatConsumer(consumed, coordinators),
-          new SeekConsumer(consumed, coordinators),
-          new DescribeGroups(described, coordinators),
-          new DeleteGroup(deployment, coordinators),
-          new GroupMembership(consumed, coordinators, patterns),
-          new GroupOffsets(consumed, described, coordinators),
-          new CoordinatedGroups(described, directory(rights, Action.OPERATE), coordinators),
-          new DescribeNodes(deployment),
-          new ReplaceNode(deployment),
-          new Readiness(deployment),
-          new ObserveDeployment(deployment, lagTimes));
-    }
+  public CheckCluster checkCluster() {
+    return checkCluster;
+  }
+
+  public BackupCluster backupCluster() {
+    return backupCluster;
+  }
+
+  public RestoreBackup restoreBackup() {
+    return restoreBackup;
+  }
+
+  public AdministerNodes administerNodes() {
+    return administerNodes;
+  }
+
+  public Readiness readiness() {
+    return readiness;
+  }
+
+  public ObserveDeployment observeDeployment() {
+    return observeDeployment;
+  }
+
+  public DescribeClusters describeClusters(Rights caller) {
+    return new DescribeClusters(deployment, new Permit(caller, DESCRIBE));
+  }
+
+  public DescribeTopics describeTopics(Rights caller) {
+    return new DescribeTopics(deployment, new Permit(caller, DESCRIBE));
+  }
+
+  public SummarizeTopics summarizeTopics(Rights caller) {
+    return new SummarizeTopics(seen(caller, DESCRIBE), activity.lastHour());
+  }
+
+  public DescribeVolume describeVolume(Rights caller) {
+    return new DescribeVolume(seen(caller, DESCRIBE), clock);
+  }
+
+  public DescribeHistory describeHistory(Rights caller) {
+    return new DescribeHistory(seen(caller, DESCRIBE), coordinators, activity.lastHour());
+  }
+
+  public DescribeProducers describeProducers(Rights caller) {
+    return new DescribeProducers(seen(caller, DESCRIBE));
+  }
+
+  public DescribeConsumers describeConsumers(Rights caller) {
+    return new DescribeConsumers(seen(caller, DESCRIBE), coordinators);
+  }
+
+  public DescribeGroups describeGroups(Rights caller) {
+    return new DescribeGroups(seen(caller, DESCRIBE), coordinators);
+  }
+
+  public DescribeOffsets describeOffsets(Rights caller) {
+    return new DescribeOffsets(seen(caller, DESCRIBE), coordinators);
+  }
+
+  public FindOffsets findOffsets(Rights caller) {
+    return new FindOffsets(seen(caller, DESCRIBE));
+  }
+
+  public ProduceEvents produceEvents(Rights caller) {
+    return produce.with(seen(caller, PRODUCE));
+  }
+
+  public AppendBatches appendBatches(Rights caller) {
+    return new AppendBatches(seen(caller, PRODUCE), produce.counts());
+  }
+
+  public AllocateProducerId allocateProducerId(Rights caller) {
+    return producerIds.with(seen(caller, PRODUCE));
+  }
+
+  public RegisterProducer registerProducer(Rights caller) {
+    return new RegisterProducer(seen(caller, PRODUCE));
+  }
+
+  public FetchEvents fetchEvents(Rights caller) {
+    return new FetchEvents(seen(caller, CONSUME), batches);
+  }
+
+  public FetchBatches fetchBatches(Rights caller) {
+    return new FetchBatches(seen(caller, CONSUME), batches.traffic());
+  }
+
+  public PollEvents pollEvents(Rights caller) {
+    return poll.with(seen(caller, CONSUME));
+  }
+
+  public StreamEvents streamEvents(Rights caller) {
+    return stream.with(seen(caller, CONSUME));
+  }
+
+  public SearchEvents searchEvents(Rights caller) {
+    return new SearchEvents(seen(caller, CONSUME), batches.traffic());
+  }
+
+  public CommitOffsets commitOffsets(Rights caller) {
+    return commit.with(seen(caller, CONSUME));
+  }
+
+  public Consumers consumers(Rights caller) {
+    return new Consumers(seen(caller, CONSUME), coordinators);
+  }
+
+  public SeekConsumer seekConsumer(Rights caller) {
+    return new SeekConsumer(seen(caller, CONSUME), coordinators);
+  }
+
+  public GroupMembership groupMembership(Rights caller) {
+    return new GroupMembership(seen(caller, CONSUME), coordinators, patterns);
+  }
+
+  public GroupOffsets groupOffsets(Rights caller) {
+    return new GroupOffsets(seen(caller, CONSUME), seen(caller, DESCRIBE), coordinators);
+  }
+
+  public CoordinatedGroups coordinatedGroups(Rights caller) {
+    return new CoordinatedGroups(seen(caller, DESCRIBE), seen(caller, OPERATE), coordinators);
+  }
+
+  public DeleteGroup deleteGroup(Rights caller) {
+    return new DeleteGroup(seen(caller, OPERATE), coordinators);
+  }
+
+  /** Returns the topics and clusters as this caller finds them for this action. */
+  private TopicDirectory seen(Rights caller, Action action) {
+    Permit permit = new Permit(caller, action);
+    return permit.isUnlimited() ? deployment : new PermittedDirectory(deployment, permit);
   }
 
   @Override
   public void close() {
-    foundation.activity().close();
-    foundation.lagTimes().close();
-    foundation.coordinators().close();
+    activity.close();
+    lagTimes.close();
+    coordinators.close();
   }
 }

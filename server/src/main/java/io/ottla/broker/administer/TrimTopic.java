@@ -33,7 +33,7 @@ public final class TrimTopic {
    * @param partition the partition; empty for all of them
    * @param beforeOffset the first offset that stays; empty to remove all events that are there now
    */
-  public record Request(
+  public record TrimRequest(
       Optional<String> cluster, String name, OptionalInt partition, OptionalLong beforeOffset) {}
 
   /** The offsets that a partition has afterwards; the end is exclusive. */
@@ -47,7 +47,7 @@ public final class TrimTopic {
    * events may be removed. If a topic has several partitions, some may be trimmed after any
    * refusal.
    */
-  public Answer<List<Trimmed>> trim(Request request) {
+  public Answer<List<Trimmed>> trim(TrimRequest request) {
     Optional<Refusal> badName = TopicRules.nameRefusal(request.name());
     if (badName.isPresent()) {
       return Answer.refused(badName.get());
@@ -57,7 +57,7 @@ public final class TrimTopic {
         .then(found -> trim(found.cluster(), found.topic(), request));
   }
 
-  private static Answer<List<Trimmed>> trim(Cluster cluster, Topic topic, Request request) {
+  private static Answer<List<Trimmed>> trim(Cluster cluster, Topic topic, TrimRequest request) {
     int first = request.partition().orElse(0);
     int end = request.partition().isPresent() ? first + 1 : topic.partitions();
     List<Trimmed> trimmed = new ArrayList<>();

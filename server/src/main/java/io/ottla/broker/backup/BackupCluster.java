@@ -36,8 +36,8 @@ public final class BackupCluster {
    * @param topics the names of the topics; empty for all topics of the cluster
    * @param bytesPerSecond the most bytes of events that are read in a second, on average
    */
-  public record Request(String cluster, List<String> topics, long bytesPerSecond) {
-    public Request {
+  public record BackupRequest(String cluster, List<String> topics, long bytesPerSecond) {
+    public BackupRequest {
       topics = List.copyOf(topics);
     }
   }
@@ -46,7 +46,7 @@ public final class BackupCluster {
    * Decides what the backup holds. Everything that was acknowledged before this call is in it. The
    * caller has to close the backup, written or not.
    */
-  public Answer<ClusterBackup> open(Request request) throws InterruptedException {
+  public Answer<ClusterBackup> open(BackupRequest request) throws InterruptedException {
     if (!running.compareAndSet(false, true)) {
       return Answer.refused(
           RefusalCode.BACKUP_RUNNING, "a backup is running already, and there is one at a time");
@@ -68,7 +68,8 @@ public final class BackupCluster {
   }
 
   /** Looks at the commits before anything else, so that none is newer than topics or events. */
-  private Answer<ClusterBackup> open(Cluster cluster, Request request) throws InterruptedException {
+  private Answer<ClusterBackup> open(Cluster cluster, BackupRequest request)
+      throws InterruptedException {
     return switch (LeaderWait.in(cluster, () -> namedGroups(cluster))) {
       case Answer.Ok<List<Group>>(List<Group> groups) -> open(cluster, groups, request);
       case Answer.Refused<List<Group>>(Refusal refusal) -> Answer.refused(refusal);
@@ -87,7 +88,7 @@ public final class BackupCluster {
     return Answer.ok(named);
   }
 
-  private Answer<ClusterBackup> open(Cluster cluster, List<Group> groups, Request request)
+  private Answer<ClusterBackup> open(Cluster cluster, List<Group> groups, BackupRequest request)
       throws InterruptedException {
     if (!cluster.viewIsCurrent()) {
       return Answer.refused(

@@ -5,7 +5,7 @@ import io.ottla.backup.BackupHeading;
 import io.ottla.backup.BackupHeading.Range;
 import io.ottla.backup.BackupManifest;
 import io.ottla.backup.GroupCommits;
-import io.ottla.broker.administer.CreateCluster;
+import io.ottla.broker.administer.Clusters;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
@@ -68,7 +68,7 @@ final class Restoration implements BackupContent, AutoCloseable {
 
   private final Deployment deployment;
   private final GroupCoordinators coordinators;
-  private final RestoreBackup.Request request;
+  private final RestoreBackup.RestoreRequest request;
 
   /** The parts that exist once the heading is read. */
   private @Nullable Target target;
@@ -82,7 +82,7 @@ final class Restoration implements BackupContent, AutoCloseable {
       Set<TopicPartition> created) {}
 
   Restoration(
-      Deployment deployment, GroupCoordinators coordinators, RestoreBackup.Request request) {
+      Deployment deployment, GroupCoordinators coordinators, RestoreBackup.RestoreRequest request) {
     this.deployment = deployment;
     this.coordinators = coordinators;
     this.request = request;
@@ -134,9 +134,9 @@ final class Restoration implements BackupContent, AutoCloseable {
       }
     }
     return value(
-        new CreateCluster(deployment)
+        new Clusters(deployment)
             .create(
-                new CreateCluster.Request(
+                new Clusters.NewCluster(
                     name,
                     OptionalInt.of(from.brokers()),
                     Optional.empty(),

@@ -36,16 +36,16 @@ public final class RestoreBackup {
    * @param as the new name of the topic, if only one is restored
    * @param commits whether the commits of consumer groups are restored; empty for the usual choice
    */
-  public record Request(
+  public record RestoreRequest(
       Optional<String> cluster,
       List<String> topics,
       Optional<String> as,
       Optional<Boolean> commits) {
-    public Request {
+    public RestoreRequest {
       topics = List.copyOf(topics);
     }
 
-    public Request(Optional<String> cluster, List<String> topics, Optional<String> as) {
+    public RestoreRequest(Optional<String> cluster, List<String> topics, Optional<String> as) {
       this(cluster, topics, as, Optional.empty());
     }
 
@@ -70,7 +70,7 @@ public final class RestoreBackup {
    *
    * @throws IOException if {@code in} fails. Nothing was restored then
    */
-  public Answer<Restored> restore(Request request, InputStream in) throws IOException {
+  public Answer<Restored> restore(RestoreRequest request, InputStream in) throws IOException {
     if (!running.compareAndSet(false, true)) {
       return Answer.refused(
           RefusalCode.BACKUP_RUNNING, "a restore is running already, and there is one at a time");

@@ -43,7 +43,8 @@ record RestorePlan(List<Optional<Topic>> topics) {
    *
    * @throws RefusedException if the request does not fit the backup, or a topic exists already
    */
-  static RestorePlan of(Cluster cluster, BackupHeading heading, RestoreBackup.Request request)
+  static RestorePlan of(
+      Cluster cluster, BackupHeading heading, RestoreBackup.RestoreRequest request)
       throws RefusedException {
     Set<String> wanted = new HashSet<>(request.topics());
     heading.topics().forEach(topic -> wanted.remove(topic.name()));

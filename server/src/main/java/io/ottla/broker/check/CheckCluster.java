@@ -32,7 +32,7 @@ public final class CheckCluster {
    * @param from the position at which an earlier answer stopped
    * @param limit the time after which no new segment is begun; at least one segment is compared
    */
-  public record Request(
+  public record CheckRequest(
       String cluster, Optional<String> topic, Optional<CheckCursor> from, Duration limit) {}
 
   public CheckCluster(Deployment deployment) {
@@ -40,13 +40,13 @@ public final class CheckCluster {
   }
 
   /** Compares the replicas, and returns the findings and the position at which to continue. */
-  public Answer<ClusterCheck> check(Request request) {
+  public Answer<ClusterCheck> check(CheckRequest request) {
     return deployment
         .readyCluster(Optional.of(request.cluster()))
         .then(cluster -> check(cluster, request));
   }
 
-  private static Answer<ClusterCheck> check(Cluster cluster, Request request) {
+  private static Answer<ClusterCheck> check(Cluster cluster, CheckRequest request) {
     long deadlineNanos = System.nanoTime() + request.limit().toNanos();
     if (cluster.view().topics().isEmpty()) {
       // A cluster has at least its internal topics.

@@ -1,6 +1,6 @@
 package io.ottla.broker.consumer;
 
-import io.ottla.broker.coordinate.Consumers.Found;
+import io.ottla.broker.coordinate.ConsumerLookup.FoundConsumer;
 import io.ottla.broker.poll.PollAnswers;
 import io.ottla.broker.poll.PollResult;
 import io.ottla.groups.GroupReply.Membership;
@@ -20,7 +20,7 @@ public record ConsumerMembership(
     List<PollResult.TopicPartition> assignment,
     List<PollResult.TopicPartition> revoking) {
 
-  static ConsumerMembership of(Found found, Membership membership) {
+  static ConsumerMembership of(FoundConsumer found, Membership membership) {
     Consumer consumer = found.consumer();
     return new ConsumerMembership(
         consumer.id(),

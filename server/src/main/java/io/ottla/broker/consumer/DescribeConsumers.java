@@ -3,6 +3,8 @@ package io.ottla.broker.consumer;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.consumer.ConsumerSummary.Client;
+import io.ottla.broker.coordinate.ConsumerLookup;
+import io.ottla.broker.coordinate.ConsumerLookup.FoundConsumer;
 import io.ottla.broker.coordinate.CoordinatorRunner;
 import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.coordinate.GroupRefusals;
@@ -13,6 +15,7 @@ import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.groups.ConsumerMetadata;
 import io.ottla.groups.GroupReply.MemberName;
+import io.ottla.groups.GroupReply.Membership;
 import io.ottla.groups.state.Group;
 import io.ottla.groups.state.GroupHeader;
 import io.ottla.groups.state.GroupView;
@@ -23,8 +26,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 
-/** Lists the consumers of all protocols. Thread-safe. */
+/** Describes one consumer, or lists the members of all groups. Thread-safe. */
 public final class DescribeConsumers {
   private static final Comparator<Seen> LAST_SEEN_FIRST =
       Comparator.comparingLong(Seen::lastSeenMs)
@@ -34,10 +39,12 @@ public final class DescribeConsumers {
 
   private final TopicDirectory directory;
   private final GroupCoordinators coordinators;
+  private final ConsumerLookup consumers;
 
   public DescribeConsumers(TopicDirectory directory, GroupCoordinators coordinators) {
     this.directory = directory;
     this.coordinators = coordinators;
+    this.consumers = new ConsumerLookup(directory);
   }
 
   /** A member of a group, before anything else about it is looked up. */
@@ -128,5 +135,36 @@ public final class DescribeConsumers {
     }
     ConsumerMetadata metadata = ConsumerMetadata.of(member);
     return Optional.of(new Client(metadata.clientId(), metadata.host().replaceFirst("^/", "")));
+  }
+
+  /** Returns the consumer as its group's coordinator has recorded it. */
+  public Answer<ConsumerDescription> one(long consumerId) {
+    return consumers
+        .find(consumerId)
+        .then(found -> LeaderWait.in(found.cluster(), () -> one(found)));
+  }
+
+  private Answer<ConsumerDescription> one(FoundConsumer found) {
+    String group = found.consumer().group();
+    return coordinators
+        .of(found.cluster(), group)
+        .read(group, _ -> Set.of())
+        .map(seen -> Answer.ok(one(found, seen.group())))
+        .orElseGet(
+            () -> Answer.refused(GroupRefusals.noLeader("the coordinator of group " + group)));
+  }
+
+  private static ConsumerDescription one(FoundConsumer found, Group group) {
+    Optional<Member> member = group.member(found.memberId());
+    Membership membership =
+        member
+            .map(known -> Membership.of(group.generation(), known))
+            .orElseGet(() -> new Membership(group.generation(), new TreeMap<>(), new TreeMap<>()));
+    return new ConsumerDescription(
+        found.cluster().name(),
+        found.consumer().createdAtMs(),
+        member.map(known -> ConsumerSettings.ofGroups(known.subscription())),
+        member.map(Member::active).orElse(false),
+        ConsumerMembership.of(found, membership));
   }
 }

@@ -3,7 +3,7 @@ package io.ottla.broker.coordinate;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
-import io.ottla.broker.coordinate.Consumers.Found;
+import io.ottla.broker.coordinate.ConsumerLookup.FoundConsumer;
 import io.ottla.broker.serve.Permit;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.groups.state.Group;
@@ -32,14 +32,14 @@ public final class ConsumerRegistration {
   }
 
   /** Registers a consumer for a caller with these rights. */
-  public static Answer<Found> register(
+  public static Answer<FoundConsumer> register(
       ServingCluster cluster, Optional<String> group, Permit permit) {
     return cluster
         .submit(new MetadataCommand.RegisterConsumer(group), TIMEOUT)
         .then(
             result ->
                 result instanceof MetadataResult.ConsumerRegistered(Consumer consumer)
-                    ? Answer.ok(new Found(cluster, consumer, permit))
+                    ? Answer.ok(new FoundConsumer(cluster, consumer, permit))
                     : Answer.refused(RefusalCode.NOT_READY, "the cluster is not ready"));
   }
 

@@ -4,7 +4,7 @@ import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Done;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
-import io.ottla.broker.coordinate.Consumers.Found;
+import io.ottla.broker.coordinate.ConsumerLookup.FoundConsumer;
 import io.ottla.broker.coordinate.CoordinatorRunner.Granted;
 import io.ottla.broker.loop.Loop;
 import io.ottla.broker.produce.Partitioner;
@@ -172,7 +172,7 @@ public final class GroupCoordinators implements AutoCloseable {
   }
 
   /** Deletes, in the background, a consumer whose id no client has received, and its membership. */
-  public void forgetSoon(Found made) {
+  public void forgetSoon(FoundConsumer made) {
     MemberName member = new MemberName(made.consumer().group(), made.memberId());
     Thread.ofVirtual().name("forget-consumer").start(() -> forget(made.cluster(), member));
   }

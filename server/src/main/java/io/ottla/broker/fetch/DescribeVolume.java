@@ -3,7 +3,7 @@ package io.ottla.broker.fetch;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
-import io.ottla.broker.coordinate.Consumers;
+import io.ottla.broker.coordinate.ConsumerLookup;
 import io.ottla.broker.coordinate.GroupRefusals;
 import io.ottla.broker.coordinate.LeaderWait;
 import io.ottla.broker.serve.TopicDirectory;
@@ -48,7 +48,7 @@ public final class DescribeVolume {
             found -> {
               Optional<Refusal> refusal =
                   request.partition().isPresent()
-                      ? Consumers.outOfRange(found.topic(), request.partition().getAsInt())
+                      ? ConsumerLookup.outOfRange(found.topic(), request.partition().getAsInt())
                       : Optional.empty();
               return refusal.isPresent()
                   ? Answer.refused(refusal.get())

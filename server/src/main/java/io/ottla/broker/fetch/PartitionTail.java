@@ -4,7 +4,7 @@ import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Fact;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
-import io.ottla.broker.coordinate.Consumers;
+import io.ottla.broker.coordinate.ConsumerLookup;
 import io.ottla.broker.coordinate.Deleted;
 import io.ottla.broker.coordinate.GroupRefusals;
 import io.ottla.broker.read.BatchReader;
@@ -78,7 +78,7 @@ public final class PartitionTail implements AutoCloseable {
             found -> {
               Optional<Refusal> refusal =
                   otherTopic(found.topic(), request)
-                      .or(() -> Consumers.outOfRange(found.topic(), request.partition()));
+                      .or(() -> ConsumerLookup.outOfRange(found.topic(), request.partition()));
               return refusal.isPresent()
                   ? Answer.refused(refusal.get())
                   : Answer.ok(new PartitionTail(directory, found, request, batches));

@@ -3,8 +3,8 @@ package io.ottla.broker.membership;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
+import io.ottla.broker.coordinate.ConsumerLookup;
 import io.ottla.broker.coordinate.ConsumerRegistration;
-import io.ottla.broker.coordinate.Consumers;
 import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.coordinate.GroupRefusals;
 import io.ottla.broker.coordinate.LeaderBounds;
@@ -145,10 +145,10 @@ public final class GroupOffsets {
     if (metadataBytes > PartitionOffset.MAX_METADATA_BYTES) {
       return Answer.refused(RefusalCode.INVALID_REQUEST, "the metadata is too long");
     }
-    return Consumers.topic(cluster, partition.topic())
+    return ConsumerLookup.topic(cluster, partition.topic())
         .then(
             topic ->
-                Consumers.outOfRange(topic, partition.partition())
+                ConsumerLookup.outOfRange(topic, partition.partition())
                     .<Answer<Topic>>map(Answer::refused)
                     .orElseGet(() -> Answer.ok(topic)));
   }

@@ -2,8 +2,8 @@ package io.ottla.broker.offset;
 
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
-import io.ottla.broker.coordinate.Consumers;
-import io.ottla.broker.coordinate.Consumers.Found;
+import io.ottla.broker.coordinate.ConsumerLookup;
+import io.ottla.broker.coordinate.ConsumerLookup.FoundConsumer;
 import io.ottla.broker.coordinate.CoordinatorRunner;
 import io.ottla.broker.coordinate.CoordinatorRunner.Granted;
 import io.ottla.broker.coordinate.GroupCoordinators;
@@ -31,7 +31,7 @@ import java.util.function.Function;
 
 /** Commits a consumer's offsets, or resets those of a group. Thread-safe. */
 public final class CommitOffsets {
-  private final Consumers consumers;
+  private final ConsumerLookup consumers;
   private final GroupCoordinators coordinators;
   private final ResetOffsets reset;
   private final Histogram nanos;
@@ -42,7 +42,7 @@ public final class CommitOffsets {
 
   private CommitOffsets(TopicDirectory directory, GroupCoordinators coordinators, Histogram nanos) {
     this.nanos = nanos;
-    this.consumers = new Consumers(directory);
+    this.consumers = new ConsumerLookup(directory);
     this.coordinators = coordinators;
     this.reset = new ResetOffsets(directory, coordinators);
   }
@@ -82,14 +82,14 @@ public final class CommitOffsets {
     };
   }
 
-  private Answer<CommitResult> commitPosition(Found found) {
+  private Answer<CommitResult> commitPosition(FoundConsumer found) {
     var commit = new GroupRequest.CommitPosition(found.consumer().group(), found.memberId());
     return runner(found)
         .decide(s -> s.coordinator().commit(commit, s.topics(), s.bounds(), s.nowMs()))
         .then(granted -> result(found, granted));
   }
 
-  private Answer<CommitResult> commitCursor(Found found, String text) {
+  private Answer<CommitResult> commitCursor(FoundConsumer found, String text) {
     Optional<Cursor> cursor = Cursor.decode(text);
     if (cursor.isEmpty()) {
       return Answer.refused(Refusal.invalid("cursor", "the cursor is not one that an answer gave"));
@@ -101,7 +101,7 @@ public final class CommitOffsets {
         .then(granted -> result(found, granted));
   }
 
-  private Answer<CommitResult> commitOffsets(Found found, List<PartitionOffset> offsets) {
+  private Answer<CommitResult> commitOffsets(FoundConsumer found, List<PartitionOffset> offsets) {
     return LeaderWait.in(
             found.cluster(), () -> targets(offsets, name -> topicOf(found, runner(found), name)))
         .then(
@@ -115,12 +115,13 @@ public final class CommitOffsets {
         .then(granted -> result(found, granted));
   }
 
-  private CoordinatorRunner runner(Found found) {
+  private CoordinatorRunner runner(FoundConsumer found) {
     return coordinators.of(found.cluster(), found.consumer().group());
   }
 
   /** Returns the named topic, or the only topic that the consumer subscribed to. */
-  static Answer<Topic> topicOf(Found found, CoordinatorRunner runner, Optional<String> name) {
+  static Answer<Topic> topicOf(
+      FoundConsumer found, CoordinatorRunner runner, Optional<String> name) {
     if (name.isPresent()) {
       return found.topic(name.get());
     }
@@ -186,10 +187,11 @@ public final class CommitOffsets {
             Refusal.invalid(
                 "metadata",
                 "metadata must have at most " + PartitionOffset.MAX_METADATA_BYTES + " bytes"))
-        : Consumers.outOfRange(topic, offset.partition());
+        : ConsumerLookup.outOfRange(topic, offset.partition());
   }
 
-  private static Answer<CommitResult> result(Found found, Granted<GroupReply.Committed> granted) {
+  private static Answer<CommitResult> result(
+      FoundConsumer found, Granted<GroupReply.Committed> granted) {
     return Answer.ok(
         new CommitResult(
             OptionalLong.of(found.consumer().id()),

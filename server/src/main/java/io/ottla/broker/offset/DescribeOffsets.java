@@ -4,8 +4,8 @@ import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.coordinate.ClusterTopics;
-import io.ottla.broker.coordinate.Consumers;
-import io.ottla.broker.coordinate.Consumers.Found;
+import io.ottla.broker.coordinate.ConsumerLookup;
+import io.ottla.broker.coordinate.ConsumerLookup.FoundConsumer;
 import io.ottla.broker.coordinate.CoordinatorRunner;
 import io.ottla.broker.coordinate.CoordinatorRunner.GroupPositions;
 import io.ottla.broker.coordinate.GroupCoordinators;
@@ -38,12 +38,12 @@ import java.util.function.Function;
 /** Describes the progress of consumers and groups. Thread-safe. */
 public final class DescribeOffsets {
   private final TopicDirectory directory;
-  private final Consumers consumers;
+  private final ConsumerLookup consumers;
   private final GroupCoordinators coordinators;
 
   public DescribeOffsets(TopicDirectory directory, GroupCoordinators coordinators) {
     this.directory = directory;
-    this.consumers = new Consumers(directory);
+    this.consumers = new ConsumerLookup(directory);
     this.coordinators = coordinators;
   }
 
@@ -64,7 +64,7 @@ public final class DescribeOffsets {
     };
   }
 
-  private Answer<OffsetsResult> describe(Found found) {
+  private Answer<OffsetsResult> describe(FoundConsumer found) {
     return progress(
         found.cluster(),
         found.consumer().group(),

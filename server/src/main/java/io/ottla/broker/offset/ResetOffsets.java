@@ -4,8 +4,8 @@ import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.coordinate.ClusterTopics;
-import io.ottla.broker.coordinate.Consumers;
-import io.ottla.broker.coordinate.Consumers.Found;
+import io.ottla.broker.coordinate.ConsumerLookup;
+import io.ottla.broker.coordinate.ConsumerLookup.FoundConsumer;
 import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.coordinate.GroupRefusals;
 import io.ottla.broker.coordinate.LeaderWait;
@@ -32,12 +32,12 @@ final class ResetOffsets {
 
   private final TopicDirectory directory;
   private final GroupCoordinators coordinators;
-  private final Consumers consumers;
+  private final ConsumerLookup consumers;
 
   ResetOffsets(TopicDirectory directory, GroupCoordinators coordinators) {
     this.directory = directory;
     this.coordinators = coordinators;
-    this.consumers = new Consumers(directory);
+    this.consumers = new ConsumerLookup(directory);
   }
 
   Answer<CommitResult> reset(CommitRequest.Reset request) {
@@ -66,7 +66,8 @@ final class ResetOffsets {
     String number = group.substring(Group.LONE_PREFIX.length());
     return !number.isEmpty()
         && number.length() <= MOST_DIGITS
-        && consumers.find(Long.parseLong(number)) instanceof Answer.Ok<Found>(Found found)
+        && consumers.find(Long.parseLong(number))
+            instanceof Answer.Ok<FoundConsumer>(FoundConsumer found)
         && found.consumer().group().equals(group);
   }
 

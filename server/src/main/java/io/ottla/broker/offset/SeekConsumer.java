@@ -3,8 +3,8 @@ package io.ottla.broker.offset;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.coordinate.ClusterTopics;
-import io.ottla.broker.coordinate.Consumers;
-import io.ottla.broker.coordinate.Consumers.Found;
+import io.ottla.broker.coordinate.ConsumerLookup;
+import io.ottla.broker.coordinate.ConsumerLookup.FoundConsumer;
 import io.ottla.broker.coordinate.CoordinatorRunner;
 import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.coordinate.GroupRefusals;
@@ -33,11 +33,11 @@ import java.util.TreeMap;
 
 /** Moves a consumer's positions. Its committed offsets do not change. Thread-safe. */
 public final class SeekConsumer {
-  private final Consumers consumers;
+  private final ConsumerLookup consumers;
   private final GroupCoordinators coordinators;
 
   public SeekConsumer(TopicDirectory directory, GroupCoordinators coordinators) {
-    this.consumers = new Consumers(directory);
+    this.consumers = new ConsumerLookup(directory);
     this.coordinators = coordinators;
   }
 
@@ -51,11 +51,12 @@ public final class SeekConsumer {
                     .then(targets -> seek(found, runner(found), targets)));
   }
 
-  private CoordinatorRunner runner(Found found) {
+  private CoordinatorRunner runner(FoundConsumer found) {
     return coordinators.of(found.cluster(), found.consumer().group());
   }
 
-  private Answer<SortedMap<TopicPartition, Target>> targets(Found found, SeekRequest request) {
+  private Answer<SortedMap<TopicPartition, Target>> targets(
+      FoundConsumer found, SeekRequest request) {
     return switch (request) {
       case SeekRequest.Offsets(long _, List<PartitionOffset> offsets) ->
           CommitOffsets.targets(offsets, name -> CommitOffsets.topicOf(found, runner(found), name));
@@ -67,7 +68,7 @@ public final class SeekConsumer {
    * Returns the offset of this place in each partition that the consumer is assigned, by the
    * applied state of its group.
    */
-  private Answer<SortedMap<TopicPartition, Target>> everywhere(Found found, StartFrom to) {
+  private Answer<SortedMap<TopicPartition, Target>> everywhere(FoundConsumer found, StartFrom to) {
     Optional<GroupView> groups = runner(found).groups();
     if (groups.isEmpty()) {
       return Answer.refused(
@@ -91,14 +92,14 @@ public final class SeekConsumer {
     return Answer.ok(targets);
   }
 
-  private static Map<TopicPartition, Ownership> assigned(Found found, GroupView groups) {
+  private static Map<TopicPartition, Ownership> assigned(FoundConsumer found, GroupView groups) {
     Optional<Member> member =
         groups.group(found.consumer().group()).flatMap(group -> group.member(found.memberId()));
     return member.map(known -> Membership.of(0, known).assigned()).orElse(new TreeMap<>());
   }
 
   private static Answer<SeekResult> seek(
-      Found found, CoordinatorRunner runner, SortedMap<TopicPartition, Target> targets) {
+      FoundConsumer found, CoordinatorRunner runner, SortedMap<TopicPartition, Target> targets) {
     String group = found.consumer().group();
     SortedMap<TopicPartition, Long> offsets = new TreeMap<>();
     targets.forEach((partition, target) -> offsets.put(partition, target.offset()));

@@ -3,7 +3,7 @@ package io.ottla.broker.poll;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
-import io.ottla.broker.coordinate.Consumers.Found;
+import io.ottla.broker.coordinate.ConsumerLookup.FoundConsumer;
 import io.ottla.broker.coordinate.CoordinatorRunner;
 import io.ottla.broker.coordinate.CoordinatorRunner.Granted;
 import io.ottla.broker.coordinate.Deleted;
@@ -47,7 +47,7 @@ public final class MemberPoll implements AutoCloseable {
 
   private static final Duration AS_LONG_AS_SESSION = Duration.ofDays(1);
 
-  private final Found found;
+  private final FoundConsumer found;
   private final CoordinatorRunner runner;
   private final Granted<PollPlan> granted;
   private final BatchReader batches;
@@ -65,7 +65,7 @@ public final class MemberPoll implements AutoCloseable {
   private volatile boolean abandoned;
 
   private MemberPoll(
-      Found found,
+      FoundConsumer found,
       CoordinatorRunner runner,
       Granted<PollPlan> granted,
       BatchReader batches,
@@ -94,7 +94,7 @@ public final class MemberPoll implements AutoCloseable {
    * Begins a poll. The coordinator assigns partitions, and partitions without a position get one.
    */
   public static Answer<MemberPoll> begin(
-      Found found,
+      FoundConsumer found,
       CoordinatorRunner runner,
       BatchReader batches,
       GroupRequest.Poll request,
@@ -105,7 +105,8 @@ public final class MemberPoll implements AutoCloseable {
   }
 
   /** Refuses a poll that would read a topic which the caller may not read. */
-  private static Answer<Granted<PollPlan>> permitted(Found found, Granted<PollPlan> granted) {
+  private static Answer<Granted<PollPlan>> permitted(
+      FoundConsumer found, Granted<PollPlan> granted) {
     if (found.permit().isUnlimited()) {
       return Answer.ok(granted);
     }
@@ -118,7 +119,7 @@ public final class MemberPoll implements AutoCloseable {
         .orElseGet(() -> Answer.ok(granted));
   }
 
-  private static Optional<Refusal> refusal(Found found, String topic) {
+  private static Optional<Refusal> refusal(FoundConsumer found, String topic) {
     Optional<String> group = Optional.of(found.consumer().group());
     return found.permit().refusalOfTopic(found.cluster().name(), topic, group);
   }
@@ -129,13 +130,13 @@ public final class MemberPoll implements AutoCloseable {
    * way, the poll begins again with the next one.
    */
   public static Answer<Granted<PollPlan>> plan(
-      Found found, CoordinatorRunner runner, GroupRequest.Poll request) {
+      FoundConsumer found, CoordinatorRunner runner, GroupRequest.Poll request) {
     return LeaderWait.acrossCoordinators(
         found.cluster(), () -> planOnce(found, runner, request), () -> true);
   }
 
   private static Answer<Granted<PollPlan>> planOnce(
-      Found found, CoordinatorRunner runner, GroupRequest.Poll request) {
+      FoundConsumer found, CoordinatorRunner runner, GroupRequest.Poll request) {
     return runner
         .decide(s -> s.coordinator().poll(request, s.topics(), s.bounds(), s.nowMs()))
         .then(

@@ -2,9 +2,9 @@ package io.ottla.broker.poll;
 
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
+import io.ottla.broker.coordinate.ConsumerLookup;
+import io.ottla.broker.coordinate.ConsumerLookup.FoundConsumer;
 import io.ottla.broker.coordinate.ConsumerRegistration;
-import io.ottla.broker.coordinate.Consumers;
-import io.ottla.broker.coordinate.Consumers.Found;
 import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.fetch.StartOffsets;
 import io.ottla.broker.serve.TopicDirectory;
@@ -19,12 +19,12 @@ import java.util.function.Function;
 public final class PollingConsumers {
   private final TopicDirectory directory;
   private final GroupCoordinators coordinators;
-  private final Consumers consumers;
+  private final ConsumerLookup consumers;
 
   public PollingConsumers(TopicDirectory directory, GroupCoordinators coordinators) {
     this.directory = directory;
     this.coordinators = coordinators;
-    this.consumers = new Consumers(directory);
+    this.consumers = new ConsumerLookup(directory);
   }
 
   /**
@@ -32,7 +32,7 @@ public final class PollingConsumers {
    *
    * @param poll the first poll; the later polls of a stream differ from it
    */
-  public record Polling(Found found, GroupRequest.Poll poll) {}
+  public record Polling(FoundConsumer found, GroupRequest.Poll poll) {}
 
   /**
    * Applies {@code use} to the consumer of the request. If {@code use} refuses, a consumer that was
@@ -70,7 +70,7 @@ public final class PollingConsumers {
     return Refusal.invalid("cursor", "the cursor is not one that an answer gave");
   }
 
-  private static Answer<Found> check(Found found, PollRequest request) {
+  private static Answer<FoundConsumer> check(FoundConsumer found, PollRequest request) {
     String group = found.consumer().group();
     if (request.group().isPresent() && !request.group().get().equals(group)) {
       return Answer.refused(
@@ -112,7 +112,8 @@ public final class PollingConsumers {
             });
   }
 
-  private static Polling polling(Found found, PollRequest request, Optional<Cursor> cursor) {
+  private static Polling polling(
+      FoundConsumer found, PollRequest request, Optional<Cursor> cursor) {
     Optional<Boolean> autoCommit = request.autoCommit().enabled();
     List<String> topics = request.topic().map(List::of).orElse(List.of());
     Optional<Subscription> ifNew =

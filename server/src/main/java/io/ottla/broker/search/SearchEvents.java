@@ -3,7 +3,7 @@ package io.ottla.broker.search;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
-import io.ottla.broker.coordinate.Consumers;
+import io.ottla.broker.coordinate.ConsumerLookup;
 import io.ottla.broker.coordinate.Deleted;
 import io.ottla.broker.coordinate.GroupRefusals;
 import io.ottla.broker.serve.DataGroup;
@@ -57,7 +57,8 @@ public final class SearchEvents {
   private static Optional<Refusal> refusal(
       Topic topic, SearchRequest request, Optional<SearchCursor> cursor) {
     if (request.partition().isPresent()) {
-      Optional<Refusal> outOfRange = Consumers.outOfRange(topic, request.partition().getAsInt());
+      Optional<Refusal> outOfRange =
+          ConsumerLookup.outOfRange(topic, request.partition().getAsInt());
       if (outOfRange.isPresent()) {
         return outOfRange;
       }

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
-import io.ottla.broker.coordinate.Consumers.Found;
+import io.ottla.broker.coordinate.ConsumerLookup.FoundConsumer;
 import io.ottla.broker.coordinate.CoordinatorRunner;
 import io.ottla.broker.poll.MemberPoll;
 import io.ottla.broker.poll.MemberPoll.Given;
@@ -45,7 +45,7 @@ final class ConsumerStream implements EventStream {
   /** The number of signs of life that a member gives within its session time-out. */
   private static final int SIGNS_OF_LIFE_PER_SESSION = 3;
 
-  private final Found found;
+  private final FoundConsumer found;
   private final CoordinatorRunner runner;
   private final BatchReader batches;
   private final ReadLimits limits;
@@ -266,7 +266,10 @@ final class ConsumerStream implements EventStream {
    * events that the reader has.
    */
   private static GroupRequest.Poll poll(
-      Found found, List<String> topics, Optional<Subscription> ifNew, Optional<Cursor> cursor) {
+      FoundConsumer found,
+      List<String> topics,
+      Optional<Subscription> ifNew,
+      Optional<Cursor> cursor) {
     return new GroupRequest.Poll(
         found.consumer().group(),
         found.memberId(),

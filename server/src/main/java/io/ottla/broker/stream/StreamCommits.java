@@ -1,6 +1,6 @@
 package io.ottla.broker.stream;
 
-import io.ottla.broker.coordinate.Consumers.Found;
+import io.ottla.broker.coordinate.ConsumerLookup.FoundConsumer;
 import io.ottla.broker.coordinate.CoordinatorRunner;
 import io.ottla.broker.poll.PollEvents;
 import io.ottla.groups.GroupReply.Membership;
@@ -30,7 +30,7 @@ final class StreamCommits {
   /** The longest pause before the stream checks again whether the reader has read on. */
   private static final Duration UNREAD_PAUSE = Duration.ofMillis(250);
 
-  private final Found found;
+  private final FoundConsumer found;
   private final CoordinatorRunner runner;
   private final Settings settings;
   private final AtomicBoolean underWay = new AtomicBoolean();
@@ -80,7 +80,7 @@ final class StreamCommits {
     }
   }
 
-  StreamCommits(Found found, CoordinatorRunner runner, Settings settings) {
+  StreamCommits(FoundConsumer found, CoordinatorRunner runner, Settings settings) {
     this.found = found;
     this.runner = runner;
     this.settings = settings;

@@ -57,7 +57,7 @@ public final class GetEvents implements RequestHandler {
               : polledLines(query, request.caller(), cursors);
       case LINE_STREAM -> {
         request.streams().beginStream();
-        EventStream stream = RequestHandler.valueOf(open(query));
+        EventStream stream = RequestHandler.orProblem(open(query));
         yield Reply.lineStream(
             new StreamedEvents(stream, new LineForm(cursors, query.wantsText())),
             consumerOf(stream));
@@ -77,14 +77,14 @@ public final class GetEvents implements RequestHandler {
     return Reply.json(
         200,
         query.isOfPartition()
-            ? ReadJson.fetched(RequestHandler.valueOf(reads.fetch(query.fetchRequest())), text)
+            ? ReadJson.fetched(RequestHandler.orProblem(reads.fetch(query.fetchRequest())), text)
             : ReadJson.polled(
-                RequestHandler.valueOf(reads.poll(query.pollRequest(), caller)), text));
+                RequestHandler.orProblem(reads.poll(query.pollRequest(), caller)), text));
   }
 
   private Reply fetchedLines(EventsQuery query, boolean cursors)
       throws InvalidJsonException, ProblemException, InterruptedException {
-    FetchResult result = RequestHandler.valueOf(reads.fetch(query.fetchRequest()));
+    FetchResult result = RequestHandler.orProblem(reads.fetch(query.fetchRequest()));
     Map<String, String> headers = new LinkedHashMap<>();
     headers.put("Ottla-Next-Offset", Long.toString(result.nextOffset()));
     headers.put("Ottla-Topic-Id", result.topicId().toString());
@@ -99,7 +99,7 @@ public final class GetEvents implements RequestHandler {
 
   private Reply polledLines(EventsQuery query, Caller caller, boolean cursors)
       throws InvalidJsonException, ProblemException, InterruptedException {
-    PollResult result = RequestHandler.valueOf(reads.poll(query.pollRequest(), caller));
+    PollResult result = RequestHandler.orProblem(reads.poll(query.pollRequest(), caller));
     Map<String, String> headers = new LinkedHashMap<>();
     headers.put("Ottla-Consumer-Id", Long.toString(result.consumerId()));
     headers.put("Ottla-Cursor", result.cursor());
@@ -117,7 +117,7 @@ public final class GetEvents implements RequestHandler {
     return opened instanceof Answer.Refused<EventStream>(Refusal refusal)
             && refusal.code().retriable()
         ? new RefusedStream(refusal)
-        : RequestHandler.valueOf(opened);
+        : RequestHandler.orProblem(opened);
   }
 
   private static Map<String, String> consumerOf(EventStream stream) {

@@ -63,7 +63,8 @@ public final class PostEventBytes implements RequestHandler {
             List.of(query.trace().in(event)),
             query.timeout(),
             query.producer());
-    return ProduceReply.toSingle(RequestHandler.valueOf(produce.produce(asked)));
+    return ProduceReply.toSingle(
+        RequestHandler.orProblem(produce.produce(request.rights(), asked)));
   }
 
   private static @Nullable ByteBuffer key(Fields fields) throws InvalidJsonException {

@@ -1,5 +1,6 @@
 package io.ottla.http.event;
 
+import io.ottla.access.right.Rights;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.produce.ProduceRequest;
 import io.ottla.broker.produce.ProduceResult;
@@ -41,7 +42,8 @@ public final class PostEvents implements RequestHandler {
   @FunctionalInterface
   public interface Produce {
     /** Appends the events of a request. */
-    Answer<ProduceResult> produce(ProduceRequest request) throws InterruptedException;
+    Answer<ProduceResult> produce(Rights caller, ProduceRequest request)
+        throws InterruptedException;
   }
 
   /** Creates a handler that calls {@code produce}. */
@@ -61,7 +63,8 @@ public final class PostEvents implements RequestHandler {
       }
       parsed = read(request);
     }
-    ProduceResult result = RequestHandler.valueOf(produce.produce(parsed.request()));
+    ProduceResult result =
+        RequestHandler.orProblem(produce.produce(request.rights(), parsed.request()));
     return switch (parsed.results()) {
       case SINGLE -> ProduceReply.toSingle(result);
       case EVENTS -> ProduceReply.toEvents(result);

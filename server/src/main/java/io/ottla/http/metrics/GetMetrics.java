@@ -1,5 +1,6 @@
 package io.ottla.http.metrics;
 
+import io.ottla.access.right.Rights;
 import io.ottla.broker.UseCases;
 import io.ottla.broker.node.Nodes;
 import io.ottla.broker.observe.ClusterNumbers;
@@ -78,9 +79,9 @@ public final class GetMetrics implements RequestHandler {
     addRequests(scrape);
     counts.kafka().ifPresent(numbers -> addKafka(scrape, numbers));
     use.observeDeployment().nodes().ifPresent(nodes -> addNodes(scrape, nodes));
-    scrape.set(Metric.PRODUCE_TIME, use.produceEvents().counts().nanos());
-    scrape.set(Metric.COMMIT_TIME, use.commitOffsets().nanos());
-    scrape.set(Metric.POLL_TIME, use.pollEvents().nanos());
+    scrape.set(Metric.PRODUCE_TIME, use.produceEvents(Rights.ALL).counts().nanos());
+    scrape.set(Metric.COMMIT_TIME, use.commitOffsets(Rights.ALL).nanos());
+    scrape.set(Metric.POLL_TIME, use.pollEvents(Rights.ALL).nanos());
     scrape.set(Metric.FSYNC_TIME, use.observeDeployment().journalForceTimes(), "journal");
     use.observeDeployment()
         .fileForceTimes()
@@ -89,8 +90,11 @@ public final class GetMetrics implements RequestHandler {
     DeploymentMetrics deployment = new DeploymentMetrics(clusters, scrape);
     deployment.add();
     deployment.addTraffic(
-        use.produceEvents().counts().traffic(), Metric.PUBLISHED_EVENTS, Metric.PUBLISHED_BYTES);
-    deployment.addTraffic(use.fetchEvents().traffic(), Metric.READ_EVENTS, Metric.READ_BYTES);
+        use.produceEvents(Rights.ALL).counts().traffic(),
+        Metric.PUBLISHED_EVENTS,
+        Metric.PUBLISHED_BYTES);
+    deployment.addTraffic(
+        use.fetchEvents(Rights.ALL).traffic(), Metric.READ_EVENTS, Metric.READ_BYTES);
     MetricSnapshots.Builder wanted = MetricSnapshots.builder();
     Stream.concat(scrape.snapshots().stream(), OfProcess.METRICS.snapshots().stream())
         .filter(metric -> names.isEmpty() || names.get().contains(nameOf(metric)))

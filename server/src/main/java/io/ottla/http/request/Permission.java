@@ -5,6 +5,7 @@ import io.ottla.access.right.Rights;
 
 /** What a caller needs to use a route at all. The use case checks the names of the request. */
 public sealed interface Permission {
+
   /** Nothing: anybody may use the route, also without credentials. */
   record None() implements Permission {}
 

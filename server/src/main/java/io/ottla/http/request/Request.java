@@ -1,6 +1,7 @@
 package io.ottla.http.request;
 
 import io.ottla.access.caller.Principal;
+import io.ottla.access.right.Rights;
 import io.ottla.broker.poll.Caller;
 import io.ottla.http.body.RequestMemory;
 import io.ottla.http.form.Fields;
@@ -9,6 +10,7 @@ import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 
 /**
@@ -59,6 +61,24 @@ public record Request(
   /** Returns the path's parameter with index {@code n}. */
   public String pathParameter(int n) {
     return pathParameters.get(n);
+  }
+
+  /**
+   * Returns that parameter as a number; empty unless it is 1 to {@code mostDigits} digits, at most
+   * 18.
+   */
+  public OptionalLong pathNumber(int n, int mostDigits) {
+    String text = pathParameter(n);
+    boolean isNumber =
+        !text.isEmpty()
+            && text.length() <= mostDigits
+            && text.chars().allMatch(c -> c >= '0' && c <= '9');
+    return isNumber ? OptionalLong.of(Long.parseLong(text)) : OptionalLong.empty();
+  }
+
+  /** The rights of the caller, which use cases take as an argument. */
+  public Rights rights() {
+    return principal.rights();
   }
 
   /** The {@code Accept} header; empty if there is none. */

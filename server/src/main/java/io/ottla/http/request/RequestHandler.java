@@ -17,7 +17,7 @@ public interface RequestHandler {
   Reply handle(Request request) throws InvalidJsonException, ProblemException, InterruptedException;
 
   /** Returns the value of a use case's answer. A refusal becomes the answer to the request. */
-  static <T> T valueOf(Answer<T> answer) throws ProblemException {
+  static <T> T orProblem(Answer<T> answer) throws ProblemException {
     return switch (answer) {
       case Answer.Ok<T>(T value) -> value;
       case Answer.Refused<T>(Refusal refusal) -> throw new ProblemException(Problem.of(refusal));

@@ -60,6 +60,11 @@ public record Route(
         Optional.empty());
   }
 
+  /** Returns a route for {@code GET} whose answers are large, so that few are made at a time. */
+  public static Route listing(String path, RequestHandler handler) {
+    return of("GET", path, new Listing(handler));
+  }
+
   /** Returns the same route, for callers with this permission. */
   public Route needs(Permission needed) {
     return new Route(method, segments, handlings, isSafe, isOfNode, Optional.of(needed));
@@ -68,6 +73,11 @@ public record Route(
   /** Returns the same route, for callers with the right to this action. */
   public Route needs(Action action) {
     return needs(new Permission.Some(action));
+  }
+
+  /** Returns the same route, for callers without credentials, too. */
+  public Route forAnybody() {
+    return needs(new Permission.None());
   }
 
   /** Returns the same route, marked as one with effects although it is a GET. */

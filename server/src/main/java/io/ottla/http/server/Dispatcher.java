@@ -84,7 +84,7 @@ final class Dispatcher {
   private final RouteTable routesWhileStarting = Routes.whileStarting(() -> waitsFor);
 
   /** The routes; null while there is nothing to serve. */
-  private volatile @Nullable CallerRoutes routes;
+  private volatile @Nullable RouteTable routes;
 
   private volatile boolean stopping;
 
@@ -119,7 +119,7 @@ final class Dispatcher {
    * Serves these routes from now on. Until then, all requests but those to {@code /health} are
    * refused, as the server is starting.
    */
-  void serve(CallerRoutes served) {
+  void serve(RouteTable served) {
     routes = served;
   }
 
@@ -375,8 +375,8 @@ final class Dispatcher {
     boolean produces = client.produces();
     boolean begun = false;
     try {
-      CallerRoutes served = routes;
-      Match match = (served == null ? routesWhileStarting : served.all()).find(request);
+      RouteTable served = routes;
+      Match match = (served == null ? routesWhileStarting : served).find(request);
       if (match instanceof Match.OtherMethods(List<String> allow)
           && request.method().equals(RouteTable.OPTIONS)) {
         return Reply.allow(allow);
@@ -389,9 +389,7 @@ final class Dispatcher {
       if (!found.route().isSafe()) {
         hosts.checkMayChange(headers);
       }
-      if (served != null) {
-        found = permitted(served, found, request, headers, client, arriving);
-      }
+      admit(found.route(), headers, client, arriving);
       Map<String, String> query = PercentEncoding.query(request.target().query());
       Handling handling = handling(found.route(), request.headers(), body);
       if (handling instanceof Handling.OfWhole(RequestHandler _, int maxBytes) && body.exists()) {
@@ -434,28 +432,18 @@ final class Dispatcher {
     };
   }
 
-  /**
-   * Returns the same route with handlers that have the caller's rights. Authenticates the caller,
-   * unless the route is for anybody.
-   */
-  private Match.Found permitted(
-      CallerRoutes served,
-      Match.Found found,
-      RequestHead request,
-      RequestHeaders headers,
-      Client client,
-      Arriving arriving)
+  /** Authenticates the caller and checks its permission, unless the route is for anybody. */
+  private void admit(Route route, RequestHeaders headers, Client client, Arriving arriving)
       throws ProblemException, InterruptedException {
-    Permission needed = found.route().permission().orElse(ADMINISTRATORS);
+    Permission needed = route.permission().orElse(ADMINISTRATORS);
     if (needed instanceof Permission.None || admission.isOpen()) {
-      return found;
+      return;
     }
     Principal caller = admission.admit(headers, client);
     arriving.caller = caller;
     if (!needed.isIn(caller.rights())) {
       throw Admission.forbidden(caller, needed);
     }
-    return Refusals.found(served.with(caller.rights()).find(request), request);
   }
 
   /** Returns the handling for the type of the body, and prepares the body for decoding. */

@@ -220,7 +220,13 @@ public final class HttpServer {
     dispatcher.role().watch(useCases::servedClusters);
     useCases.nodes().ifPresent(this::serveWith);
     dispatcher.serve(
-        Routes.ofCallers(useCases, dispatcher.counts(), dispatcher.audited(), security, url()));
+        Routes.of(
+            useCases,
+            dispatcher.counts(),
+            dispatcher.audited(),
+            security.tokens(),
+            security.warnings(),
+            url()));
   }
 
   /** The address of this server, as the settings name it. */
@@ -265,7 +271,7 @@ public final class HttpServer {
 
   static HttpServer start(Config config, RouteTable routes, SlowClients slowClients) {
     HttpServer server = start(config, slowClients);
-    server.dispatcher.serve(new CallerRoutes(_ -> routes));
+    server.dispatcher.serve(routes);
     return server;
   }
 

@@ -112,7 +112,7 @@ final class NodeRole {
    *
    * @param routes the routes; null while there is nothing to serve
    */
-  Answerer answererOf(RequestHead request, @Nullable CallerRoutes routes) {
+  Answerer answererOf(RequestHead request, @Nullable RouteTable routes) {
     Relay now = relay;
     if (now == null || routes == null || isOfNode(request, routes)) {
       return Answerer.THIS_NODE;
@@ -121,9 +121,9 @@ final class NodeRole {
   }
 
   /** Returns whether each node answers such a request for itself. */
-  private static boolean isOfNode(RequestHead request, CallerRoutes routes) {
+  private static boolean isOfNode(RequestHead request, RouteTable routes) {
     try {
-      return !(routes.all().find(request) instanceof Match.Found(Route route, List<String> _))
+      return !(routes.find(request) instanceof Match.Found(Route route, List<String> _))
           || route.isOfNode();
     } catch (ProblemException e) {
       return true; // its path is wrong everywhere

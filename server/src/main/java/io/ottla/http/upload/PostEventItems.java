@@ -53,7 +53,8 @@ public final class PostEventItems implements RequestHandler {
   private Reply publish(Request request)
       throws InvalidJsonException, ProblemException, InterruptedException {
     UploadQuery query = UploadQuery.ofItems(request);
-    ProduceStream stream = RequestHandler.valueOf(open.open(query.streamRequest()));
+    ProduceStream stream =
+        RequestHandler.orProblem(open.open(request.rights(), query.streamRequest()));
     List<NumberedEvent> events =
         JsonItems.read(request.body(), request.bodyLengthBytes(), query.parser(), stream::check);
     Optional<Refusal> refusal = append(events, stream);

@@ -1,5 +1,6 @@
 package io.ottla.http.upload;
 
+import io.ottla.access.right.Rights;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.memory.MemoryClaim;
 import io.ottla.broker.produce.ProduceEvents.StreamRequest;
@@ -23,7 +24,7 @@ public final class PostEventLines implements ArrivingHandler {
   @FunctionalInterface
   public interface Open {
     /** Opens the stream that appends the events of one body. */
-    Answer<ProduceStream> open(StreamRequest request) throws InterruptedException;
+    Answer<ProduceStream> open(Rights caller, StreamRequest request) throws InterruptedException;
   }
 
   /** Creates a handler that calls {@code open}. */
@@ -35,7 +36,8 @@ public final class PostEventLines implements ArrivingHandler {
   public Reply handle(Request request, ArrivingBody body)
       throws InvalidJsonException, ProblemException, InterruptedException {
     UploadQuery query = UploadQuery.ofLines(request);
-    ProduceStream stream = RequestHandler.valueOf(open.open(query.streamRequest()));
+    ProduceStream stream =
+        RequestHandler.orProblem(open.open(request.rights(), query.streamRequest()));
     try (MemoryClaim memory = new MemoryClaim(body.memory())) {
       Pieces pieces = new Pieces(memory);
       body.readBy(new LineReader(body, query.parser(), stream::check, pieces, memory));

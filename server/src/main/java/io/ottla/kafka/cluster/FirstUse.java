@@ -1,8 +1,8 @@
 package io.ottla.kafka.cluster;
 
 import io.ottla.access.right.Action;
-import io.ottla.broker.administer.CreateTopic;
 import io.ottla.broker.administer.TopicDescription;
+import io.ottla.broker.administer.Topics;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
@@ -78,7 +78,7 @@ public final class FirstUse {
     }
     String cluster = call.seat().cluster().name();
     var request =
-        new CreateTopic.Request(
+        new Topics.NewTopic(
             Optional.of(cluster),
             topic,
             OptionalInt.empty(),
@@ -89,7 +89,7 @@ public final class FirstUse {
             Optional.empty(),
             OptionalInt.empty(),
             Optional.empty());
-    return switch (call.client().useCases().createTopic().create(request)) {
+    return switch (call.useCases().topics().create(request)) {
       case Answer.Ok<TopicDescription> _ -> {
         LOG.info(
             "topic created at its first use, by kafka_auto_create_topics: cluster={} topic={}",

@@ -41,9 +41,8 @@ final class Fetch implements Handler<FetchRequestData> {
           new FetchResponseData().setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code()));
     }
     Fetching fetching =
-        call.client()
-            .useCases()
-            .fetchBatches()
+        call.useCases()
+            .fetchBatches(call.rights())
             .begin(
                 call.seat().cluster(),
                 call.seat().brokerId(),

@@ -50,9 +50,8 @@ final class ListOffsets implements Handler<ListOffsetsRequestData> {
             partition.partitionIndex(),
             PartitionErrors.epoch(partition.currentLeaderEpoch()));
     Found found =
-        call.client()
-            .useCases()
-            .findOffsets()
+        call.useCases()
+            .findOffsets(call.rights())
             .find(
                 call.seat().cluster(),
                 call.seat().brokerId(),

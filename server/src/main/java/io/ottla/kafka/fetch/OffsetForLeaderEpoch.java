@@ -43,9 +43,8 @@ final class OffsetForLeaderEpoch implements Handler<OffsetForLeaderEpochRequestD
         AskedPartition.of(
             topic, partition.partition(), PartitionErrors.epoch(partition.currentLeaderEpoch()));
     EpochEndOffset answer = new EpochEndOffset().setPartition(partition.partition());
-    return switch (call.client()
-        .useCases()
-        .findOffsets()
+    return switch (call.useCases()
+        .findOffsets(call.rights())
         .endOfEpoch(
             call.seat().cluster(), call.seat().brokerId(), asked, partition.leaderEpoch())) {
       case Found.At(long offset, _, int epoch) -> answer.setEndOffset(offset).setLeaderEpoch(epoch);

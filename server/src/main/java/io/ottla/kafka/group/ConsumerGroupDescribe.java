@@ -48,7 +48,8 @@ final class ConsumerGroupDescribe implements Handler<ConsumerGroupDescribeReques
     if (elsewhere.isPresent()) {
       return refused(name, elsewhere.get(), elsewhere.get().message());
     }
-    var answer = call.client().useCases().coordinatedGroups().describe(call.seat().cluster(), name);
+    var answer =
+        call.useCases().coordinatedGroups(call.rights()).describe(call.seat().cluster(), name);
     return switch (answer) {
       case Answer.Refused<CoordinatedGroup>(Refusal refusal) ->
           refused(name, GroupErrors.of(refusal.code()), refusal.detail());

@@ -66,7 +66,7 @@ final class ConsumerGroupHeartbeat implements Handler<ConsumerGroupHeartbeatRequ
             ConsumerRequest.Matches.NONE,
             Optional.ofNullable(asked.topicPartitions()).map(ConsumerGroupHeartbeat::owned));
     var answer =
-        call.client().useCases().groupMembership().heartbeat(call.seat().cluster(), request);
+        call.useCases().groupMembership(call.rights()).heartbeat(call.seat().cluster(), request);
     if (answer instanceof Answer.Refused<?>(Refusal refusal)) {
       return refused(error(refusal), refusal.detail());
     }

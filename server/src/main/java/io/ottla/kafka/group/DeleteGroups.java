@@ -29,9 +29,8 @@ final class DeleteGroups implements Handler<DeleteGroupsRequestData> {
   }
 
   private static Errors delete(Call<DeleteGroupsRequestData> call, String name) {
-    return switch (call.client()
-        .useCases()
-        .coordinatedGroups()
+    return switch (call.useCases()
+        .coordinatedGroups(call.rights())
         .delete(call.seat().cluster(), name)) {
       case Answer.Ok<Done> _ -> Errors.NONE;
       case Answer.Refused<Done>(Refusal refusal) -> GroupErrors.of(refusal.code());

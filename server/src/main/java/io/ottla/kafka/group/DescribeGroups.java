@@ -42,7 +42,8 @@ final class DescribeGroups implements Handler<DescribeGroupsRequestData> {
     if (elsewhere.isPresent()) {
       return new DescribedGroup().setGroupId(name).setErrorCode(elsewhere.get().code());
     }
-    var answer = call.client().useCases().coordinatedGroups().describe(call.seat().cluster(), name);
+    var answer =
+        call.useCases().coordinatedGroups(call.rights()).describe(call.seat().cluster(), name);
     return switch (answer) {
       case Answer.Ok<CoordinatedGroup>(CoordinatedGroup group) ->
           describe(group)

@@ -28,6 +28,6 @@ final class Heartbeat implements Handler<HeartbeatRequestData> {
             new Caller(asked.memberId(), Optional.ofNullable(asked.groupInstanceId())),
             asked.generationId());
     return GroupErrors.of(
-        call.client().useCases().groupMembership().heartbeat(call.seat().cluster(), request));
+        call.useCases().groupMembership(call.rights()).heartbeat(call.seat().cluster(), request));
   }
 }

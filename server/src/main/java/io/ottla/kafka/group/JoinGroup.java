@@ -40,7 +40,8 @@ final class JoinGroup implements Handler<JoinGroupRequestData> {
       return new Reply.Ready(refused(call, elsewhere.get(), asked.memberId()));
     }
     ClassicRequest.Join request = request(call);
-    var answer = call.client().useCases().groupMembership().join(call.seat().cluster(), request);
+    var answer =
+        call.useCases().groupMembership(call.rights()).join(call.seat().cluster(), request);
     return new Reply.Ready(
         GroupErrors.value(answer)
             .map(joined -> joined(call, joined))

@@ -37,7 +37,8 @@ final class LeaveGroup implements Handler<LeaveGroupRequestData> {
             members.stream()
                 .map(m -> new Caller(m.memberId(), Optional.ofNullable(m.groupInstanceId())))
                 .toList());
-    var answer = call.client().useCases().groupMembership().leave(call.seat().cluster(), request);
+    var answer =
+        call.useCases().groupMembership(call.rights()).leave(call.seat().cluster(), request);
     Errors error = GroupErrors.of(answer);
     List<Optional<ClassicRefusal>> results =
         GroupErrors.value(answer).map(Left::results).orElse(List.of());

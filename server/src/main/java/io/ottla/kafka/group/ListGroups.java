@@ -22,9 +22,8 @@ final class ListGroups implements Handler<ListGroupsRequestData> {
       if (!call.seat().leads(dataGroup.number())) {
         continue;
       }
-      switch (call.client()
-          .useCases()
-          .coordinatedGroups()
+      switch (call.useCases()
+          .coordinatedGroups(call.rights())
           .list(call.seat().cluster(), dataGroup.number())) {
         case Answer.Refused<List<CoordinatedGroup>>(Refusal refusal) -> {
           return new Reply.Ready(

@@ -53,7 +53,7 @@ final class OffsetCommit implements Handler<OffsetCommitRequestData> {
     var caller = new Caller(asked.memberId(), Optional.ofNullable(asked.groupInstanceId()));
     var request =
         new CommitRequest(asked.groupId(), caller, asked.generationIdOrMemberEpoch(), commits);
-    return switch (call.client().useCases().groupOffsets().commit(names.cluster(), request)) {
+    return switch (call.useCases().groupOffsets(call.rights()).commit(names.cluster(), request)) {
       case Answer.Refused<CommitOutcome>(Refusal refusal) ->
           answer(asked, _ -> GroupErrors.of(refusal.code()));
       case Answer.Ok<CommitOutcome>(CommitOutcome outcome) -> {

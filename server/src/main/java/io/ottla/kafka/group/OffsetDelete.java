@@ -33,9 +33,8 @@ final class OffsetDelete implements Handler<OffsetDeleteRequestData> {
           .forEach(one -> partitions.add(new NamedPartition(topic.name(), one.partitionIndex())));
     }
     var answer =
-        call.client()
-            .useCases()
-            .groupOffsets()
+        call.useCases()
+            .groupOffsets(call.rights())
             .forget(call.seat().cluster(), asked.groupId(), partitions);
     return new Reply.Ready(
         GroupErrors.value(answer)

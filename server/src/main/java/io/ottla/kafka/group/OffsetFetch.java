@@ -73,7 +73,7 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
     }
     TopicNames names =
         new TopicNames(call.seat().cluster(), call.version() >= OffsetCommit.TOPIC_IDS);
-    GroupOffsets offsets = call.client().useCases().groupOffsets();
+    GroupOffsets offsets = call.useCases().groupOffsets(call.rights());
     Predicate<String> isShown = topic -> offsets.shows(names.cluster(), group.groupId(), topic);
     return switch (offsets.fetch(names.cluster(), group.groupId())) {
       case Answer.Refused<SortedMap<NamedPartition, CommittedOffset>>(Refusal refusal) ->

@@ -43,7 +43,8 @@ final class SyncGroup implements Handler<SyncGroupRequestData> {
             Optional.ofNullable(asked.protocolType()),
             Optional.ofNullable(asked.protocolName()),
             assignments);
-    var answer = call.client().useCases().groupMembership().sync(call.seat().cluster(), request);
+    var answer =
+        call.useCases().groupMembership(call.rights()).sync(call.seat().cluster(), request);
     return new Reply.Ready(
         GroupErrors.value(answer)
             .map(SyncGroup::synced)

@@ -31,7 +31,7 @@ final class InitProducerId implements Handler<InitProducerIdRequestData> {
     }
     String cluster = call.seat().cluster().name();
     return new Reply.Ready(
-        switch (call.client().useCases().allocateProducerId().allocate(cluster)) {
+        switch (call.useCases().allocateProducerId(call.rights()).allocate(cluster)) {
           case Answer.Ok<Long>(Long id) -> answer.setProducerId(id).setProducerEpoch((short) 0);
           case Answer.Refused<Long>(Refusal refusal) ->
               answer.setErrorCode(errorOf(refusal.code()).code());

@@ -38,7 +38,7 @@ final class PartitionCheck {
 
   PartitionCheck(Call<ProduceRequestData> call) {
     this.seat = call.seat();
-    this.append = call.client().useCases().appendBatches();
+    this.append = call.useCases().appendBatches(call.rights());
     this.version = call.version();
   }
 

@@ -67,9 +67,8 @@ final class Produce implements Handler<ProduceRequestData> {
       }
     }
     PendingBatches pending =
-        call.client()
-            .useCases()
-            .appendBatches()
+        call.useCases()
+            .appendBatches(call.rights())
             .begin(call.seat().cluster(), batches, deadlineNanos);
     return new Reply.Pending(
         () -> {
@@ -86,7 +85,9 @@ final class Produce implements Handler<ProduceRequestData> {
       Call<?> call, OldestBatches.Asked asked, Batch batch, ProduceAnswer answer) {
     Client client = call.client();
     Optional<BatchSequence> sequence =
-        client.useCases().appendBatches().sequenceFromDeletedTopic(call.seat().cluster(), batch);
+        call.useCases()
+            .appendBatches(call.rights())
+            .sequenceFromDeletedTopic(call.seat().cluster(), batch);
     if (sequence.isEmpty()) {
       client.batches().forget(asked);
       answer.await(asked, Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);

@@ -5,11 +5,10 @@ import io.ottla.broker.UseCases;
 import java.net.InetAddress;
 
 /**
- * Who sends a request. Used by the thread of its connection.
+ * The client that sends a request. Used by the thread of its connection.
  *
  * @param id the name that the client gives itself; may be empty, and says nothing about who it is
  * @param principal who has authenticated on the connection
- * @param useCases the use cases, which refuse what the principal has no right to
  * @param batches what the connection has shown of the order of its batches
  * @param refusals the connection's batches that are to be sent again; used when answers are written
  */

@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -44,7 +43,7 @@ final class Identification {
 
   private final Entrance entrance;
   private final Wire wire;
-  private final Function<Rights, UseCases> useCases;
+  private final UseCases useCases;
   private final SaslSession sasl;
   private final OldestBatches batches = new OldestBatches();
   private final RefusedBatches refusals = new RefusedBatches();
@@ -56,9 +55,9 @@ final class Identification {
    *
    * @param mayStay tells whether the caller's credentials still count
    */
-  private record Known(Principal caller, UseCases useCases, Meter meter, BooleanSupplier mayStay) {}
+  private record Known(Principal caller, Meter meter, BooleanSupplier mayStay) {}
 
-  Identification(Entrance entrance, Wire wire, Function<Rights, UseCases> useCases) {
+  Identification(Entrance entrance, Wire wire, UseCases useCases) {
     this.entrance = entrance;
     this.wire = wire;
     this.useCases = useCases;
@@ -69,7 +68,7 @@ final class Identification {
   }
 
   private void know(Principal caller, BooleanSupplier mayStay) {
-    known = new Known(caller, useCases.apply(caller.rights()), entrance.meterOf(caller), mayStay);
+    known = new Known(caller, entrance.meterOf(caller), mayStay);
   }
 
   /** Knows a caller by its certificate, if it has connected with one that counts. */
@@ -120,9 +119,8 @@ final class Identification {
   Client client(String id) {
     Known now = known;
     return now == null
-        ? new Client(id, wire.client().getAddress(), NOBODY, useCases.apply(Rights.NONE))
-        : new Client(
-            id, wire.client().getAddress(), now.caller(), now.useCases(), batches, refusals);
+        ? new Client(id, wire.client().getAddress(), NOBODY, useCases)
+        : new Client(id, wire.client().getAddress(), now.caller(), useCases, batches, refusals);
   }
 
   /** Measures what the caller uses. */

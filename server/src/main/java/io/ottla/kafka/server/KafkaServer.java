@@ -2,7 +2,6 @@ package io.ottla.kafka.server;
 
 import io.ottla.access.caller.Entrance;
 import io.ottla.access.certificate.TlsIdentity;
-import io.ottla.access.right.Rights;
 import io.ottla.broker.UseCases;
 import io.ottla.broker.memory.MemoryBudget;
 import io.ottla.broker.memory.MemoryShare;
@@ -14,7 +13,6 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
@@ -102,13 +100,10 @@ public final class KafkaServer implements AutoCloseable {
                             ApiKeys.METADATA.name,
                             "created=" + topic,
                             Audit.Outcome.DONE)));
-    return start(
-        config,
-        rights -> rights.equals(Rights.ALL) ? useCases : useCases.seenWith(rights),
-        ApiTable.ofThisServer(firstUse));
+    return start(config, useCases, ApiTable.ofThisServer(firstUse));
   }
 
-  static KafkaServer start(Config config, Function<Rights, UseCases> useCases, ApiTable apis) {
+  static KafkaServer start(Config config, UseCases useCases, ApiTable apis) {
     ConnectionWatch watch =
         ConnectionWatch.start(
             new ConnectionWatch.Limits(

@@ -64,7 +64,7 @@ final class Administration {
   /** Describes the cluster to which the port belongs, if the caller may see anything in it. */
   static Answer<ClusterDescription> cluster(Call<?> call) {
     UUID id = call.seat().cluster().id();
-    return call.client().useCases().describeClusters().all().stream()
+    return call.useCases().describeClusters(call.rights()).all().stream()
         .filter(cluster -> cluster.clusterId().equals(id))
         .findAny()
         .map(Answer::ok)

@@ -1,6 +1,6 @@
 package io.ottla.kafka.topic;
 
-import io.ottla.broker.administer.AlterTopic;
+import io.ottla.broker.administer.Topics;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Done;
 import io.ottla.broker.answer.Refusal;
@@ -58,12 +58,12 @@ final class CreatePartitions implements Handler<CreatePartitionsRequestData> {
 
   private static Answer<Done> alter(
       Call<CreatePartitionsRequestData> call, CreatePartitionsTopic topic) {
-    AlterTopic alterTopic = call.client().useCases().alterTopic();
+    Topics topics = call.useCases().topics();
     var request =
-        AlterTopic.Request.toPartitions(
+        Topics.TopicChange.toPartitions(
             Administration.clusterName(call), topic.name(), topic.count());
     return call.body().validateOnly()
-        ? alterTopic.check(request)
-        : alterTopic.alter(request).then(altered -> Answer.ok(Done.DONE));
+        ? topics.check(request)
+        : topics.alter(request).then(altered -> Answer.ok(Done.DONE));
   }
 }

@@ -4,8 +4,8 @@ import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toList;
 
 import io.ottla.broker.administer.ClusterDescription;
-import io.ottla.broker.administer.CreateTopic;
 import io.ottla.broker.administer.TopicDescription;
+import io.ottla.broker.administer.Topics;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.kafka.request.Call;
@@ -139,11 +139,11 @@ final class CreateTopics implements Handler<CreateTopicsRequestData> {
       ClusterDescription cluster,
       CreatableTopic topic,
       TopicConfig config) {
-    CreateTopic createTopic = call.client().useCases().createTopic();
+    Topics topics = call.useCases().topics();
     int partitions =
         topic.assignments().isEmpty() ? topic.numPartitions() : topic.assignments().size();
     var request =
-        new CreateTopic.Request(
+        new Topics.NewTopic(
             Administration.clusterName(call),
             topic.name(),
             partitions == UNSPECIFIED ? OptionalInt.empty() : OptionalInt.of(partitions),
@@ -155,11 +155,11 @@ final class CreateTopics implements Handler<CreateTopicsRequestData> {
             OptionalInt.of(config.maxRecordBytes()),
             Optional.of(config.timestampType()));
     if (call.body().validateOnly()) {
-      return createTopic
+      return topics
           .check(request)
           .then(plan -> Answer.ok(made(cluster, topic, plan.partitions(), plan.config())));
     }
-    return createTopic
+    return topics
         .create(request)
         .then(
             (TopicDescription created) ->

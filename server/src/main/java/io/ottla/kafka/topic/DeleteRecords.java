@@ -80,11 +80,10 @@ final class DeleteRecords implements Handler<DeleteRecordsRequestData> {
 
   private static Answer<List<Trimmed>> trim(
       Call<DeleteRecordsRequestData> call, String name, DeleteRecordsPartition partition) {
-    return call.client()
-        .useCases()
+    return call.useCases()
         .trimTopic()
         .trim(
-            new TrimTopic.Request(
+            new TrimTopic.TrimRequest(
                 Administration.clusterName(call),
                 name,
                 OptionalInt.of(partition.partitionIndex()),

@@ -66,12 +66,7 @@ final class DeleteTopics implements Handler<DeleteTopicsRequestData> {
     return refused(
         result,
         Administration.operable(call, result.name())
-            .then(
-                name ->
-                    call.client()
-                        .useCases()
-                        .deleteTopic()
-                        .delete(Administration.clusterName(call), name)));
+            .then(name -> call.useCases().topics().delete(Administration.clusterName(call), name)));
   }
 
   /** Adds the refusal to a result, if it is one. */

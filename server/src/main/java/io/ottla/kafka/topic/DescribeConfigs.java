@@ -89,9 +89,8 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
 
   private static Answer<List<DescribeConfigsResourceResult>> ofTopic(
       Call<DescribeConfigsRequestData> call, String name) {
-    return call.client()
-        .useCases()
-        .describeTopics()
+    return call.useCases()
+        .describeTopics(call.rights())
         .one(Administration.clusterName(call), name)
         .then(
             topic ->

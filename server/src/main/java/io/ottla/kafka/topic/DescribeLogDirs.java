@@ -28,9 +28,8 @@ final class DescribeLogDirs implements Handler<DescribeLogDirsRequestData> {
         Administration.cluster(call)
             .then(
                 cluster ->
-                    call.client()
-                        .useCases()
-                        .describeTopics()
+                    call.useCases()
+                        .describeTopics(call.rights())
                         .all(Administration.clusterName(call))
                         .then(
                             topics ->

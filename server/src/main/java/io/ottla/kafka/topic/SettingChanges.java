@@ -1,8 +1,8 @@
 package io.ottla.kafka.topic;
 
-import io.ottla.broker.administer.AlterTopic;
 import io.ottla.broker.administer.ClusterDescription;
 import io.ottla.broker.administer.TopicDescription;
+import io.ottla.broker.administer.Topics;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Done;
 import io.ottla.broker.answer.Refusal;
@@ -62,9 +62,8 @@ final class SettingChanges {
 
   private static Answer<Done> alter(
       Call<?> call, ClusterDescription cluster, String name, boolean isTrial, Change change) {
-    return call.client()
-        .useCases()
-        .describeTopics()
+    return call.useCases()
+        .describeTopics(call.rights())
         .one(Administration.clusterName(call), name)
         .then(
             (TopicDescription topic) ->
@@ -76,9 +75,9 @@ final class SettingChanges {
   private static Answer<Done> alter(
       Call<?> call, TopicDescription topic, TopicConfig wanted, boolean isTrial) {
     TopicConfig present = topic.config();
-    AlterTopic alterTopic = call.client().useCases().alterTopic();
+    Topics topics = call.useCases().topics();
     var request =
-        new AlterTopic.Request(
+        new Topics.TopicChange(
             Administration.clusterName(call),
             topic.name(),
             OptionalInt.empty(),
@@ -94,8 +93,8 @@ final class SettingChanges {
                 : OptionalInt.of(wanted.maxRecordBytes()),
             Optional.of(wanted.timestampType()).filter(type -> type != present.timestampType()));
     return isTrial || wanted.equals(present)
-        ? alterTopic.check(request)
-        : alterTopic.alter(request).then(altered -> Answer.ok(Done.DONE));
+        ? topics.check(request)
+        : topics.alter(request).then(altered -> Answer.ok(Done.DONE));
   }
 
   private static OptionalLong changed(long wanted, long present) {

@@ -3,8 +3,9 @@ package io.ottla.broker.backup;
 import static io.ottla.broker.host.TestDeployment.value;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.ottla.access.right.Rights;
 import io.ottla.broker.UseCases;
-import io.ottla.broker.administer.CreateTopic;
+import io.ottla.broker.administer.Topics;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.host.Cluster;
@@ -73,9 +74,9 @@ final class BackupScene implements AutoCloseable {
   void createTopic(
       String cluster, String name, int partitions, CleanupPolicy policy, TimestampType times) {
     value(
-        use.createTopic()
+        use.topics()
             .create(
-                new CreateTopic.Request(
+                new Topics.NewTopic(
                     Optional.of(cluster),
                     name,
                     OptionalInt.of(partitions),
@@ -93,7 +94,7 @@ final class BackupScene implements AutoCloseable {
     Event event = new Event(null, bytes(key), bytes(text), List.of(), Event.NO_TIMESTAMP);
     ProduceResult result =
         value(
-            use.produceEvents()
+            use.produceEvents(Rights.ALL)
                 .produce(
                     new ProduceRequest(
                         Optional.of(cluster), topic, List.of(event), TIMEOUT, Optional.empty())));
@@ -103,7 +104,7 @@ final class BackupScene implements AutoCloseable {
 
   void commit(String cluster, String group, String topic, int partition, long offset) {
     value(
-        use.commitOffsets()
+        use.commitOffsets(Rights.ALL)
             .commit(
                 new CommitRequest.Reset(
                     Optional.of(cluster),
@@ -119,7 +120,7 @@ final class BackupScene implements AutoCloseable {
   OptionalLong committed(String cluster, String group, String topic, int partition) {
     OffsetsResult offsets =
         value(
-            use.describeOffsets()
+            use.describeOffsets(Rights.ALL)
                 .describe(
                     new OffsetsRequest.OfGroup(Optional.of(cluster), group, Optional.of(topic))));
     return offsets.partitions().get(partition).committed();
@@ -133,7 +134,7 @@ final class BackupScene implements AutoCloseable {
 
   void backupTo(OutputStream out, String cluster, String... topics)
       throws IOException, InterruptedException {
-    var request = new BackupCluster.Request(cluster, List.of(topics), Long.MAX_VALUE);
+    var request = new BackupCluster.BackupRequest(cluster, List.of(topics), Long.MAX_VALUE);
     try (ClusterBackup backup = value(use.backupCluster().open(request))) {
       backup.writeTo(out);
     }
@@ -143,7 +144,8 @@ final class BackupScene implements AutoCloseable {
       throws IOException {
     return use.restoreBackup()
         .restore(
-            new RestoreBackup.Request(Optional.of(cluster), List.of(topics), Optional.empty()),
+            new RestoreBackup.RestoreRequest(
+                Optional.of(cluster), List.of(topics), Optional.empty()),
             new ByteArrayInputStream(backup));
   }
 

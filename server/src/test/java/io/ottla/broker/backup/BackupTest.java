@@ -6,9 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.access.right.Rights;
-import io.ottla.access.right.Role;
-import io.ottla.broker.UseCases;
-import io.ottla.broker.administer.ControlBroker.StopMode;
+import io.ottla.broker.administer.Clusters.StopMode;
 import io.ottla.broker.answer.Appended;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
@@ -143,9 +141,9 @@ class BackupTest {
   }
 
   private static void crashAndCompact(BackupScene scene) {
-    value(scene.use.controlBroker().stop("c1", 1, StopMode.CRASH));
+    value(scene.use.clusters().stopBroker("c1", 1, StopMode.CRASH));
     scene.cluster("c1").upkeep().compactor().sweep();
-    value(scene.use.controlBroker().start("c1", 1));
+    value(scene.use.clusters().startBroker("c1", 1));
   }
 
   @Test
@@ -164,7 +162,7 @@ class BackupTest {
       var earliest = new GroupOffsets.Commit(new NamedPartition("empty", 0), -2, -1, "");
       var nobody = new Caller("", Optional.empty());
       var negative = new GroupOffsets.CommitRequest("g", nobody, -1, List.of(earliest));
-      value(scene.use.groupOffsets().commit(scene.cluster("c1"), negative));
+      value(scene.use.groupOffsets(Rights.ALL).commit(scene.cluster("c1"), negative));
       byte[] backup = scene.backup("c1");
 
       value(scene.restore(backup, "c2"));
@@ -174,7 +172,8 @@ class BackupTest {
       assertThat(scene.range("c2", "empty", 0)).isEqualTo(scene.range("c1", "empty", 0));
       assertThat(scene.read("c2", "t")).isEqualTo(scene.read("c1", "t"));
       assertThat(scene.committed("c2", "g", "t", 0)).hasValue(20);
-      assertThat(value(scene.use.groupOffsets().fetch(scene.cluster("c2"), "g"))).hasSize(1);
+      assertThat(value(scene.use.groupOffsets(Rights.ALL).fetch(scene.cluster("c2"), "g")))
+          .hasSize(1);
       assertThat(scene.publish("c2", "t", "k", "next")).isEqualTo(new At(0, 20));
       assertThat(scene.publish("c2", "empty", "k", "next")).isEqualTo(new At(0, 20));
       Topic restored = scene.cluster("c2").view().topic("t").orElseThrow();
@@ -231,7 +230,7 @@ class BackupTest {
       scene.createTopic("c1", "other", 1, CleanupPolicy.DELETE);
       Topic before = scene.cluster("c1").view().topic("t").orElseThrow();
       byte[] backup = scene.backup("c1", "t");
-      value(scene.use.deleteTopic().delete(Optional.empty(), "t"));
+      value(scene.use.topics().delete(Optional.empty(), "t"));
 
       value(scene.restore(backup, "c1"));
 
@@ -272,7 +271,8 @@ class BackupTest {
               .use
               .restoreBackup()
               .restore(
-                  new RestoreBackup.Request(Optional.empty(), List.of("t"), Optional.of("t2")),
+                  new RestoreBackup.RestoreRequest(
+                      Optional.empty(), List.of("t"), Optional.of("t2")),
                   new ByteArrayInputStream(backup)));
 
       assertThat(exists.code()).isEqualTo(RefusalCode.TOPIC_EXISTS);
@@ -338,7 +338,8 @@ class BackupTest {
                   () -> {
                     try {
                       var all =
-                          new RestoreBackup.Request(Optional.empty(), List.of(), Optional.empty());
+                          new RestoreBackup.RestoreRequest(
+                              Optional.empty(), List.of(), Optional.empty());
                       var _ = scene.use.restoreBackup().restore(all, stalled);
                     } catch (IOException e) {
                       // The deployment has ended.
@@ -372,7 +373,7 @@ class BackupTest {
       ByteArrayOutputStream backup = new ByteArrayOutputStream();
       scene.backupTo(
           new HookedOutput(
-              backup, 1, () -> value(scene.use.deleteTopic().delete(Optional.of("c1"), "b"))),
+              backup, 1, () -> value(scene.use.topics().delete(Optional.of("c1"), "b"))),
           "c1");
       var restored = value(scene.restore(backup.toByteArray(), "c2"));
 
@@ -391,7 +392,7 @@ class BackupTest {
     try (var scene = new BackupScene(data)) {
       scene.deployment.createCluster("c1", 1);
       scene.createTopic("c1", "t", 1, CleanupPolicy.DELETE);
-      producer = value(scene.use.registerProducer().register(Optional.empty(), "p")).id();
+      producer = value(scene.use.registerProducer(Rights.ALL).register(Optional.empty(), "p")).id();
       backup = scene.backup("c1");
     }
     try (var scene = new BackupScene(elsewhere)) {
@@ -405,7 +406,7 @@ class BackupTest {
           refusal(
               scene
                   .use
-                  .produceEvents()
+                  .produceEvents(Rights.ALL)
                   .produce(
                       new ProduceRequest(
                           Optional.empty(),
@@ -416,7 +417,7 @@ class BackupTest {
 
       assertThat(refusal.code()).isEqualTo(RefusalCode.PRODUCER_EXPIRED);
       assertThat(refusal.appended()).contains(Appended.UNKNOWN);
-      assertThat(value(scene.use.registerProducer().register(Optional.empty(), "p")).id())
+      assertThat(value(scene.use.registerProducer(Rights.ALL).register(Optional.empty(), "p")).id())
           .isGreaterThan(producer);
     }
   }
@@ -425,20 +426,21 @@ class BackupTest {
   void oneBackupRunsAtATimeAndAClosedOneMakesRoom() throws Exception {
     try (var scene = new BackupScene(data)) {
       scene.deployment.createCluster("c1", 1);
-      var request = new BackupCluster.Request("c1", List.of(), 1 << 20);
+      var request = new BackupCluster.BackupRequest("c1", List.of(), 1 << 20);
 
       try (ClusterBackup first = value(scene.use.backupCluster().open(request))) {
         assertThat(first.heading().topics()).isEmpty();
         assertThat(refusal(scene.use.backupCluster().open(request)).code())
             .isEqualTo(RefusalCode.BACKUP_RUNNING);
-        UseCases ofOther = scene.use.seenWith(Rights.of(Role.OPERATOR));
-        assertThat(refusal(ofOther.backupCluster().open(request)).code())
-            .isEqualTo(RefusalCode.BACKUP_RUNNING);
       }
 
       assertThat(scene.backup("c1")).isNotEmpty();
       assertThat(
-              refusal(scene.use.backupCluster().open(new BackupCluster.Request("no", List.of(), 1)))
+              refusal(
+                      scene
+                          .use
+                          .backupCluster()
+                          .open(new BackupCluster.BackupRequest("no", List.of(), 1)))
                   .code())
           .isEqualTo(RefusalCode.CLUSTER_NOT_FOUND);
       assertThat(scene.backup("c1")).isNotEmpty();

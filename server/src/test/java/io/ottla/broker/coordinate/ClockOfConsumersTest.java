@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.broker.consumer.ConsumerSettings;
-import io.ottla.broker.consumer.CreateConsumer;
+import io.ottla.broker.consumer.Consumers;
 import io.ottla.broker.consumer.DescribeGroups;
 import io.ottla.broker.consumer.GroupDescription;
 import io.ottla.broker.fetch.StartFrom;
@@ -85,8 +85,8 @@ class ClockOfConsumersTest {
       var settings =
           new ConsumerSettings(List.of("t"), new StartFrom.Earliest(), SESSION.toMillis(), false);
       value(
-          new CreateConsumer(deployment.deployment(), coordinators)
-              .create(new CreateConsumer.Request(Optional.empty(), Optional.of("g"), settings)));
+          new Consumers(deployment.deployment(), coordinators)
+              .create(new Consumers.NewConsumer(Optional.empty(), Optional.of("g"), settings)));
       var groups = new DescribeGroups(deployment.deployment(), coordinators);
       GroupDescription before = value(groups.one(Optional.empty(), "g"));
       assertThat(before.members().getFirst().active()).isTrue();

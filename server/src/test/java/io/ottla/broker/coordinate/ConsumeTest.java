@@ -7,7 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.broker.administer.DeleteTopic;
+import io.ottla.broker.administer.Topics;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Fact;
 import io.ottla.broker.answer.Refusal;
@@ -277,7 +277,7 @@ class ConsumeTest {
             Consuming.LIMITS);
     assertThat(value(it.fetches.fetch(again)).records()).hasSize(1);
 
-    value(new DeleteTopic(it.deployment.deployment()).delete(Optional.empty(), topic));
+    value(new Topics(it.deployment.deployment()).delete(Optional.empty(), topic));
     it.deployment.createTopic(topic, 2);
 
     Refusal refused = refusal(it.fetches.fetch(again));
@@ -308,7 +308,7 @@ class ConsumeTest {
     it.publish(topic, 0, "a", "b", "c");
     PollResult before = it.poll(Poll.subscribe(topic));
     value(it.tryCommit(before.consumerId()));
-    value(new DeleteTopic(it.deployment.deployment()).delete(Optional.empty(), topic));
+    value(new Topics(it.deployment.deployment()).delete(Optional.empty(), topic));
     it.deployment.createTopic(topic, 2);
     it.publish(topic, 0, "x");
 

@@ -6,8 +6,8 @@ import static io.ottla.broker.host.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.broker.administer.ControlBroker;
-import io.ottla.broker.administer.ControlBroker.StopMode;
+import io.ottla.broker.administer.Clusters;
+import io.ottla.broker.administer.Clusters.StopMode;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.coordinate.Consuming.Poll;
@@ -82,7 +82,7 @@ class ConsumeThroughFaultsTest {
                       .polls()
                       .isWaiting(Long.toString(id)));
 
-      value(new ControlBroker(it.deployment.deployment()).stop("c1", leader, StopMode.CRASH));
+      value(new Clusters(it.deployment.deployment()).stopBroker("c1", leader, StopMode.CRASH));
       for (int partition = 0; partition < 3; partition++) {
         it.publish("t", partition, "c" + partition);
       }
@@ -116,7 +116,7 @@ class ConsumeThroughFaultsTest {
       long id = first.consumerId();
       int leader = coordinatorBroker(it, first.group());
 
-      value(new ControlBroker(it.deployment.deployment()).stop("c1", leader, StopMode.CRASH));
+      value(new Clusters(it.deployment.deployment()).stopBroker("c1", leader, StopMode.CRASH));
 
       var upTo = new CommitRequest.UpToCursor(id, first.cursor());
       assertThat(value(it.commits.commit(upTo)).committed()).hasSize(3);
@@ -132,10 +132,10 @@ class ConsumeThroughFaultsTest {
       long id = first.consumerId();
       int leader = coordinatorBroker(it, first.group());
 
-      value(new ControlBroker(it.deployment.deployment()).stop("c1", leader, StopMode.CRASH));
+      value(new Clusters(it.deployment.deployment()).stopBroker("c1", leader, StopMode.CRASH));
 
       assertThat(value(it.groups.one(Optional.empty(), first.group())).partitions()).hasSize(3);
-      assertThat(value(it.consumers.describe(id)).membership().assignment()).hasSize(3);
+      assertThat(value(it.consumers.one(id)).membership().assignment()).hasSize(3);
     }
   }
 

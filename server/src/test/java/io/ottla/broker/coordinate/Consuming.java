@@ -7,12 +7,10 @@ import io.ottla.broker.answer.Answer;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.consumer.ConsumerMembership;
 import io.ottla.broker.consumer.ConsumerSettings;
-import io.ottla.broker.consumer.CreateConsumer;
-import io.ottla.broker.consumer.DeleteConsumer;
+import io.ottla.broker.consumer.Consumers;
 import io.ottla.broker.consumer.DeleteGroup;
-import io.ottla.broker.consumer.DescribeConsumer;
+import io.ottla.broker.consumer.DescribeConsumers;
 import io.ottla.broker.consumer.DescribeGroups;
-import io.ottla.broker.consumer.HeartbeatConsumer;
 import io.ottla.broker.fetch.FetchEvents;
 import io.ottla.broker.fetch.StartFrom;
 import io.ottla.broker.host.TestDeployment;
@@ -60,10 +58,10 @@ final class Consuming implements AutoCloseable {
   final CommitOffsets commits;
   final DescribeOffsets offsets;
   final FetchEvents fetches;
-  final CreateConsumer creates;
-  final DescribeConsumer consumers;
-  final DeleteConsumer deletes;
-  final HeartbeatConsumer heartbeats;
+  final Consumers creates;
+  final DescribeConsumers consumers;
+  final Consumers deletes;
+  final Consumers heartbeats;
   final SeekConsumer seeks;
   final DescribeGroups groups;
   final DeleteGroup groupDeletes;
@@ -80,10 +78,10 @@ final class Consuming implements AutoCloseable {
     commits = new CommitOffsets(directory, coordinators);
     offsets = new DescribeOffsets(directory, coordinators);
     fetches = new FetchEvents(directory, batches);
-    creates = new CreateConsumer(directory, coordinators);
-    consumers = new DescribeConsumer(directory, coordinators);
-    deletes = new DeleteConsumer(directory, coordinators);
-    heartbeats = new HeartbeatConsumer(directory, coordinators);
+    creates = new Consumers(directory, coordinators);
+    consumers = new DescribeConsumers(directory, coordinators);
+    deletes = new Consumers(directory, coordinators);
+    heartbeats = new Consumers(directory, coordinators);
     seeks = new SeekConsumer(directory, coordinators);
     groups = new DescribeGroups(directory, coordinators);
     groupDeletes = new DeleteGroup(directory, coordinators);
@@ -197,7 +195,7 @@ final class Consuming implements AutoCloseable {
   /** Makes a consumer of one topic, from its first event. */
   Answer<ConsumerMembership> tryCreate(Optional<String> group, String topic) {
     var settings = new ConsumerSettings(List.of(topic), new StartFrom.Earliest(), 45_000, false);
-    return creates.create(new CreateConsumer.Request(Optional.empty(), group, settings));
+    return creates.create(new Consumers.NewConsumer(Optional.empty(), group, settings));
   }
 
   Answer<CommitResult> tryCommit(long consumerId) {

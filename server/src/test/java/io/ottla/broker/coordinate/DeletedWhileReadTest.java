@@ -5,8 +5,8 @@ import static io.ottla.broker.host.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.broker.administer.DeleteCluster;
-import io.ottla.broker.administer.DeleteTopic;
+import io.ottla.broker.administer.Clusters;
+import io.ottla.broker.administer.Topics;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
@@ -96,7 +96,7 @@ class DeletedWhileReadTest {
     try (Waits waits = new Waits()) {
       waits.awaitPoll();
 
-      value(new DeleteTopic(it.deployment.deployment()).delete(Optional.empty(), "t"));
+      value(new Topics(it.deployment.deployment()).delete(Optional.empty(), "t"));
 
       waits.endWith(RefusalCode.TOPIC_NOT_FOUND);
     }
@@ -107,7 +107,7 @@ class DeletedWhileReadTest {
     try (Waits waits = new Waits()) {
       waits.awaitPoll();
 
-      value(new DeleteCluster(it.deployment.deployment()).delete("c1"));
+      value(new Clusters(it.deployment.deployment()).delete("c1"));
 
       waits.endWith(RefusalCode.CLUSTER_NOT_FOUND);
     }
@@ -118,7 +118,7 @@ class DeletedWhileReadTest {
     PollRequest request = Consuming.request(Poll.subscribe("t").group("g"));
     try (EventStream owner = value(it.streams.open(request));
         EventStream idle = value(it.streams.open(request))) {
-      value(new DeleteTopic(it.deployment.deployment()).delete(Optional.empty(), "t"));
+      value(new Topics(it.deployment.deployment()).delete(Optional.empty(), "t"));
       it.deployment.createTopic("t", 1);
 
       assertThat(refusal(next(idle)).code()).isEqualTo(RefusalCode.TOPIC_NOT_FOUND);
@@ -134,7 +134,7 @@ class DeletedWhileReadTest {
       assertThat(value(stream.next(LONG)).isEmpty()).isFalse();
       assertThat(value(tail.next(LONG)).isEmpty()).isFalse();
 
-      value(new DeleteTopic(it.deployment.deployment()).delete(Optional.empty(), "t"));
+      value(new Topics(it.deployment.deployment()).delete(Optional.empty(), "t"));
       it.deployment.createTopic("t", 1);
       it.publish("t", 0, "x");
 

@@ -12,7 +12,7 @@ import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.consumer.ConsumerDescription;
 import io.ottla.broker.consumer.ConsumerMembership;
 import io.ottla.broker.consumer.ConsumerSettings;
-import io.ottla.broker.consumer.CreateConsumer;
+import io.ottla.broker.consumer.Consumers;
 import io.ottla.broker.consumer.DescribeGroups.Which;
 import io.ottla.broker.consumer.GroupDescription;
 import io.ottla.broker.consumer.GroupDescription.OwnedPartition;
@@ -69,7 +69,7 @@ class MembersTest {
     it.publish(topic, 0, "a");
 
     ConsumerMembership made = value(it.tryCreate(Optional.of(group), topic));
-    ConsumerDescription seen = value(it.consumers.describe(made.consumerId()));
+    ConsumerDescription seen = value(it.consumers.one(made.consumerId()));
 
     assertThat(made.group()).isEqualTo(group);
     assertThat(made.assignment()).hasSize(2);
@@ -88,7 +88,7 @@ class MembersTest {
       own.deployment.createTopic("t", 2);
       own.publish("t", 0, "old");
       var settings = new ConsumerSettings(List.of("t"), new StartFrom.Latest(), 45_000, true);
-      var request = new CreateConsumer.Request(Optional.empty(), Optional.of("g"), settings);
+      var request = new Consumers.NewConsumer(Optional.empty(), Optional.of("g"), settings);
       id = value(own.creates.create(request)).consumerId();
       own.publish("t", 0, "first");
     }
@@ -104,16 +104,15 @@ class MembersTest {
   void aLeaversPartitionsAreTheOthersAtOnce() {
     long leaver = value(it.tryCreate(Optional.of(group), topic)).consumerId();
     long stayer = value(it.tryCreate(Optional.of(group), topic)).consumerId();
-    assertThat(value(it.consumers.describe(stayer)).membership().assignment()).isEmpty();
+    assertThat(value(it.consumers.one(stayer)).membership().assignment()).isEmpty();
     assertThat(state()).isEqualTo(GroupState.BALANCING);
 
     value(it.deletes.delete(leaver));
 
-    assertThat(value(it.consumers.describe(stayer)).membership().assignment()).hasSize(2);
+    assertThat(value(it.consumers.one(stayer)).membership().assignment()).hasSize(2);
     assertThat(state()).isEqualTo(GroupState.STABLE);
     assertThat(refusal(it.deletes.delete(leaver)).code()).isEqualTo(RefusalCode.CONSUMER_NOT_FOUND);
-    assertThat(refusal(it.consumers.describe(leaver)).code())
-        .isEqualTo(RefusalCode.CONSUMER_NOT_FOUND);
+    assertThat(refusal(it.consumers.one(leaver)).code()).isEqualTo(RefusalCode.CONSUMER_NOT_FOUND);
   }
 
   @Test
@@ -137,8 +136,8 @@ class MembersTest {
     var leave = new GroupRequest.Leave(group, Long.toString(halfway));
     value(
         it.coordinators.of(cluster(), group).decide(s -> s.coordinator().leave(leave, s.topics())));
-    assertThat(value(it.consumers.describe(never)).settings()).isEmpty();
-    assertThat(value(it.consumers.describe(halfway)).active()).isFalse();
+    assertThat(value(it.consumers.one(never)).settings()).isEmpty();
+    assertThat(value(it.consumers.one(halfway)).active()).isFalse();
 
     assertThat(value(it.deletes.delete(never))).isEqualTo(Done.DONE);
     assertThat(value(it.deletes.delete(halfway))).isEqualTo(Done.DONE);
@@ -199,14 +198,14 @@ class MembersTest {
   void aHeartbeatKeepsAConsumerAndBringsOneBack() {
     long id = value(it.tryCreate(Optional.of(group), topic)).consumerId();
     it.nowMs.addAndGet(40_000);
-    value(it.heartbeats.beat(id));
+    value(it.heartbeats.heartbeat(id));
     it.nowMs.addAndGet(40_000);
     it.coordinators.tick();
-    assertThat(value(it.heartbeats.beat(id)).generation()).isEqualTo(1);
+    assertThat(value(it.heartbeats.heartbeat(id)).generation()).isEqualTo(1);
 
     it.nowMs.addAndGet(46_000);
     await().until(() -> state() == GroupState.EMPTY);
-    ConsumerMembership back = value(it.heartbeats.beat(id));
+    ConsumerMembership back = value(it.heartbeats.heartbeat(id));
 
     assertThat(back.assignment()).hasSize(2);
     assertThat(state()).isEqualTo(GroupState.STABLE);

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.consumer.ConsumerSettings;
-import io.ottla.broker.consumer.CreateConsumer;
+import io.ottla.broker.consumer.Consumers;
 import io.ottla.broker.coordinate.Consuming.Poll;
 import io.ottla.broker.coordinate.FaultyDirectory.Fault;
 import io.ottla.broker.fetch.StartFrom;
@@ -85,7 +85,7 @@ class MovingCoordinatorTest {
   @Test
   void aConsumerIsCreatedAtTheEnd() {
     var settings = new ConsumerSettings(List.of("t"), new StartFrom.Latest(), 45_000, false);
-    var request = new CreateConsumer.Request(Optional.empty(), Optional.empty(), settings);
+    var request = new Consumers.NewConsumer(Optional.empty(), Optional.empty(), settings);
 
     withoutLeaderAtEachStep(
         () -> value(it.creates.create(request)),

@@ -8,10 +8,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.broker.administer.ControlBroker;
-import io.ottla.broker.administer.ControlBroker.StopMode;
-import io.ottla.broker.administer.DeleteTopic;
+import io.ottla.broker.administer.Clusters;
+import io.ottla.broker.administer.Clusters.StopMode;
 import io.ottla.broker.administer.Readiness;
+import io.ottla.broker.administer.Topics;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.coordinate.Consuming.Poll;
 import io.ottla.broker.growth.SingleServer;
@@ -156,7 +156,7 @@ class RecoveredMetadataTest {
       var coordinating = cluster(it).dataGroup(GroupCoordinators.dataGroupOf("g", 3));
       var groups = TestDeployment.awaitLed(coordinating).groups();
       assertThat(groups.group("g").orElseThrow().offsets()).isNotEmpty();
-      value(new DeleteTopic(it.deployment.deployment()).delete(Optional.empty(), aside));
+      value(new Topics(it.deployment.deployment()).delete(Optional.empty(), aside));
     }
     assertThat(said).anyMatch(line -> line.contains("set-aside-"));
   }
@@ -188,7 +188,7 @@ class RecoveredMetadataTest {
     try (Consuming it = open()) {
       id = topic(it, "t").id();
       it.publish("t", 0, "deleted");
-      value(new DeleteTopic(it.deployment.deployment()).delete(Optional.empty(), "t"));
+      value(new Topics(it.deployment.deployment()).delete(Optional.empty(), "t"));
       loseFrom(it, "delete_topic");
     }
     value(recover(disk, data));
@@ -320,7 +320,7 @@ class RecoveredMetadataTest {
       await().atMost(LONG).ignoreExceptions().until(() -> journalWith(id, LAST).isPresent());
     }
     for (int broker = 1; broker <= brokers; broker++) {
-      value(new ControlBroker(it.deployment.deployment()).stop("c1", broker, StopMode.CRASH));
+      value(new Clusters(it.deployment.deployment()).stopBroker("c1", broker, StopMode.CRASH));
     }
     for (int broker = 1; broker <= brokers; broker++) {
       Path journal = journalWith(broker, text).orElseThrow();

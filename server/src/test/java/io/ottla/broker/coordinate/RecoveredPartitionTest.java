@@ -6,8 +6,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.broker.administer.ControlBroker;
-import io.ottla.broker.administer.ControlBroker.StopMode;
+import io.ottla.broker.administer.Clusters;
+import io.ottla.broker.administer.Clusters.StopMode;
 import io.ottla.broker.coordinate.Consuming.Poll;
 import io.ottla.broker.host.RecoverDeployment;
 import io.ottla.broker.host.TestDeployment;
@@ -131,7 +131,7 @@ class RecoveredPartitionTest {
           .until(() -> journalWith(follower, "event-" + (EVENTS - 1)).isPresent());
     }
     for (int broker = 1; broker <= BROKERS; broker++) {
-      value(new ControlBroker(it.deployment.deployment()).stop("c1", broker, StopMode.CRASH));
+      value(new Clusters(it.deployment.deployment()).stopBroker("c1", broker, StopMode.CRASH));
     }
     for (int broker = 1; broker <= BROKERS; broker++) {
       damageJournal(broker, "event-" + DAMAGED);

@@ -6,11 +6,11 @@ import static io.ottla.broker.host.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.broker.administer.ControlBroker;
-import io.ottla.broker.administer.DeleteTopic;
+import io.ottla.broker.administer.Clusters;
+import io.ottla.broker.administer.Topics;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.RefusalCode;
-import io.ottla.broker.coordinate.Consumers.Found;
+import io.ottla.broker.coordinate.ConsumerLookup.FoundConsumer;
 import io.ottla.broker.coordinate.Consuming.Poll;
 import io.ottla.broker.fetch.FetchRequest;
 import io.ottla.broker.offset.CommitRequest.PartitionOffset;
@@ -71,7 +71,7 @@ class StreamsTest {
     it.publish("two", 1, "b");
     Optional<String> group = Optional.of("two");
     long first = value(it.tryCreate(group, "two")).consumerId();
-    Found found = value(new Consumers(it.deployment.deployment()).find(first));
+    FoundConsumer found = value(new ConsumerLookup(it.deployment.deployment()).find(first));
     CoordinatorRunner runner = it.coordinators.of(found.cluster(), "two");
     var poll =
         new GroupRequest.Poll(
@@ -153,8 +153,8 @@ class StreamsTest {
         int leader = awaitLeader(cluster.dataGroup(number));
 
         value(
-            new ControlBroker(own.deployment.deployment())
-                .stop("c1", leader, ControlBroker.StopMode.CRASH));
+            new Clusters(own.deployment.deployment())
+                .stopBroker("c1", leader, Clusters.StopMode.CRASH));
         own.publish("t", 0, "b0");
         own.publish("t", 1, "b1");
         own.publish("t", 2, "b2");
@@ -348,7 +348,7 @@ class StreamsTest {
       it.publish(topic, 0, "c");
       assertThat(texts(value(waiting.join()))).containsExactly("c");
 
-      new DeleteTopic(it.deployment.deployment()).delete(Optional.empty(), topic);
+      new Topics(it.deployment.deployment()).delete(Optional.empty(), topic);
 
       assertThat(refusal(next(stream)).code()).isEqualTo(RefusalCode.TOPIC_NOT_FOUND);
     }

@@ -4,7 +4,7 @@ import static io.ottla.broker.host.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.broker.administer.AlterTopic;
+import io.ottla.broker.administer.Topics;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.produce.ProduceEvents;
 import io.ottla.broker.produce.ProduceRequest;
@@ -35,7 +35,7 @@ class AlterTopicTest {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 1);
       deployment.createTopic("t", 1);
-      var alter = new AlterTopic(deployment.deployment());
+      var alter = new Topics(deployment.deployment());
       for (int i = 1; i <= 20; i++) {
         long retentionBytes = i;
         int maxRecordBytes = i;
@@ -62,7 +62,7 @@ class AlterTopicTest {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 1);
       var id = new PartitionId(deployment.createTopic("t", 1).topicId(), 0);
-      var alter = new AlterTopic(deployment.deployment());
+      var alter = new Topics(deployment.deployment());
       LedReplica led = led(deployment);
       for (int i = 1; i <= 20; i++) {
         value(alter.alter(change(OptionalLong.of(i), OptionalInt.empty())));
@@ -78,7 +78,7 @@ class AlterTopicTest {
       deployment.createCluster("c1", 1);
       UUID id = deployment.createTopic("t", 1).topicId();
       value(
-          new AlterTopic(deployment.deployment())
+          new Topics(deployment.deployment())
               .alter(change(OptionalLong.of(1_000_000), OptionalInt.empty())));
       var produce = new ProduceEvents(deployment.deployment(), InstantSource.system());
       byte[] noise = new byte[100_000];
@@ -109,9 +109,9 @@ class AlterTopicTest {
     return TestDeployment.awaitLed(deployment.deployment().all().getFirst().dataGroup(1));
   }
 
-  private static AlterTopic.Request change(
+  private static Topics.TopicChange change(
       OptionalLong retentionBytes, OptionalInt maxRecordBytes) {
-    return new AlterTopic.Request(
+    return new Topics.TopicChange(
         Optional.empty(),
         "t",
         OptionalInt.empty(),

@@ -8,7 +8,7 @@ import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.consumer.ConsumerSettings;
-import io.ottla.broker.consumer.CreateConsumer;
+import io.ottla.broker.consumer.Consumers;
 import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.fetch.StartFrom;
 import io.ottla.broker.produce.ProduceEvents;
@@ -136,9 +136,9 @@ public final class ClientHeap {
       numbers.add(i);
     }
     try (var coordinators = GroupCoordinators.start(deployment)) {
-      CreateConsumer create = new CreateConsumer(deployment, coordinators);
+      Consumers create = new Consumers(deployment, coordinators);
       var request =
-          new CreateConsumer.Request(
+          new Consumers.NewConsumer(
               Optional.empty(),
               Optional.empty(),
               new ConsumerSettings(List.of("t"), new StartFrom.Earliest(), 45_000, true));

@@ -4,7 +4,7 @@ import static io.ottla.broker.host.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.broker.administer.DeleteCluster;
+import io.ottla.broker.administer.Clusters;
 import io.ottla.broker.administer.DescribeClusters;
 import io.ottla.broker.host.TroubledDisk.Operation;
 import java.io.IOException;
@@ -43,7 +43,7 @@ class ClusterDeletionTest {
             }
           });
 
-      assertThatThrownBy(() -> new DeleteCluster(deployment.deployment()).delete("c1"))
+      assertThatThrownBy(() -> new Clusters(deployment.deployment()).delete("c1"))
           .isInstanceOf(UncheckedIOException.class);
 
       events.publish(deployment, 5);
@@ -52,7 +52,7 @@ class ClusterDeletionTest {
     try (var deployment = TestDeployment.open(data)) {
       deployment.awaitReady();
       events.awaitAll(deployment);
-      value(new DeleteCluster(deployment.deployment()).delete("c1"));
+      value(new Clusters(deployment.deployment()).delete("c1"));
       assertThat(data.resolve("c1")).doesNotExist();
     }
   }
@@ -66,7 +66,7 @@ class ClusterDeletionTest {
               throw new IOException("No space left on device");
             }
           });
-      var delete = new DeleteCluster(deployment.deployment());
+      var delete = new Clusters(deployment.deployment());
 
       assertThatThrownBy(() -> delete.delete("c1")).isInstanceOf(UncheckedIOException.class);
       assertThat(deployment.deployment().all()).isEmpty();
@@ -91,7 +91,7 @@ class ClusterDeletionTest {
               throw new IOException("No space left on device");
             }
           });
-      assertThatThrownBy(() -> new DeleteCluster(deployment.deployment()).delete("c1"))
+      assertThatThrownBy(() -> new Clusters(deployment.deployment()).delete("c1"))
           .isInstanceOf(UncheckedIOException.class);
     }
 

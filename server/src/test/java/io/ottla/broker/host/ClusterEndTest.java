@@ -4,8 +4,8 @@ import static io.ottla.broker.host.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.broker.administer.ControlBroker;
-import io.ottla.broker.administer.ControlBroker.StopMode;
+import io.ottla.broker.administer.Clusters;
+import io.ottla.broker.administer.Clusters.StopMode;
 import io.ottla.broker.host.TroubledDisk.Operation;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -27,8 +27,8 @@ class ClusterEndTest {
     var goOn = new CountDownLatch(1);
     try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
       deployment.createCluster("c1", 3);
-      var control = new ControlBroker(deployment.deployment());
-      value(control.stop("c1", 2, StopMode.CLEAN));
+      var control = new Clusters(deployment.deployment());
+      value(control.stopBroker("c1", 2, StopMode.CLEAN));
       Cluster cluster = deployment.deployment().all().getFirst();
       Path directory = cluster.brokers().get(1).directory();
       disk.setTrouble(
@@ -38,7 +38,7 @@ class ClusterEndTest {
               awaitQuietly(goOn);
             }
           });
-      var starting = CompletableFuture.supplyAsync(() -> control.start("c1", 2));
+      var starting = CompletableFuture.supplyAsync(() -> control.startBroker("c1", 2));
       awaitQuietly(begun);
 
       Thread ending = Thread.ofPlatform().start(cluster::close);

@@ -5,8 +5,8 @@ import static io.ottla.broker.host.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.broker.administer.ControlBroker;
-import io.ottla.broker.administer.ControlBroker.StopMode;
+import io.ottla.broker.administer.Clusters;
+import io.ottla.broker.administer.Clusters.StopMode;
 import io.ottla.broker.administer.Readiness;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Appended;
@@ -61,9 +61,9 @@ class ClusterFaultsTest {
       deployment.createTopic("t", 3);
       publish(deployment, 30);
 
-      value(new ControlBroker(deployment.deployment()).stop("c1", 1, StopMode.CRASH));
+      value(new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH));
       publish(deployment, 30);
-      value(new ControlBroker(deployment.deployment()).start("c1", 1));
+      value(new Clusters(deployment.deployment()).startBroker("c1", 1));
       publish(deployment, 30);
 
       awaitEqualReplicas(deployment);
@@ -78,9 +78,9 @@ class ClusterFaultsTest {
       deployment.createTopic("t", 3);
       for (int broker = 1; broker <= 3; broker++) {
         publish(deployment, 10);
-        value(new ControlBroker(deployment.deployment()).stop("c1", broker, StopMode.CLEAN));
+        value(new Clusters(deployment.deployment()).stopBroker("c1", broker, StopMode.CLEAN));
         publish(deployment, 10);
-        value(new ControlBroker(deployment.deployment()).start("c1", broker));
+        value(new Clusters(deployment.deployment()).startBroker("c1", broker));
       }
 
       awaitEqualReplicas(deployment);
@@ -95,15 +95,15 @@ class ClusterFaultsTest {
       deployment.createTopic("t", 3);
       publish(deployment, 30);
       awaitEqualReplicas(deployment);
-      var control = new ControlBroker(deployment.deployment());
+      var control = new Clusters(deployment.deployment());
 
-      value(control.stop("c1", 2, StopMode.CRASH));
-      value(control.stop("c1", 3, StopMode.CRASH));
+      value(control.stopBroker("c1", 2, StopMode.CRASH));
+      value(control.stopBroker("c1", 3, StopMode.CRASH));
       await().until(() -> new Readiness(deployment.deployment()).reasonsNotReady().size() == 4);
       Refusal refused = refusal(tryPublish(deployment, "refused", Duration.ofMillis(300)));
       Map<String, String> readable = readAll(deployment);
-      value(control.start("c1", 2));
-      value(control.start("c1", 3));
+      value(control.startBroker("c1", 2));
+      value(control.startBroker("c1", 3));
       publish(deployment, 30);
       awaitEqualReplicas(deployment);
 
@@ -121,11 +121,11 @@ class ClusterFaultsTest {
       deployment.createTopic("t", 3);
       publish(deployment, 30);
 
-      value(new ControlBroker(deployment.deployment()).stop("c1", 3, StopMode.CRASH));
+      value(new Clusters(deployment.deployment()).stopBroker("c1", 3, StopMode.CRASH));
       for (int i = 0; i < 40; i++) {
         publishLarge(deployment);
       }
-      value(new ControlBroker(deployment.deployment()).start("c1", 3));
+      value(new Clusters(deployment.deployment()).startBroker("c1", 3));
       publish(deployment, 30);
 
       awaitEqualReplicas(deployment);

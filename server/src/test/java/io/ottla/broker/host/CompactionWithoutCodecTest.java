@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.broker.administer.CreateTopic;
+import io.ottla.broker.administer.Topics;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.produce.ProduceEvents;
 import io.ottla.broker.produce.ProduceRequest;
@@ -165,9 +165,9 @@ class CompactionWithoutCodecTest {
 
   private static void createTopic(TestDeployment deployment, Compression codec) {
     value(
-        new CreateTopic(deployment.deployment())
+        new Topics(deployment.deployment())
             .create(
-                new CreateTopic.Request(
+                new Topics.NewTopic(
                     Optional.empty(),
                     codec.text(),
                     OptionalInt.of(GROUPS),

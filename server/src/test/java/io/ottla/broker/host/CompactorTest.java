@@ -4,11 +4,10 @@ import static io.ottla.broker.host.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.broker.administer.AlterTopic;
-import io.ottla.broker.administer.ControlBroker;
-import io.ottla.broker.administer.ControlBroker.StopMode;
-import io.ottla.broker.administer.CreateTopic;
+import io.ottla.broker.administer.Clusters;
+import io.ottla.broker.administer.Clusters.StopMode;
 import io.ottla.broker.administer.TopicDescription;
+import io.ottla.broker.administer.Topics;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.fetch.FetchEvents;
@@ -109,12 +108,12 @@ class CompactorTest {
       awaitEqualFiles(deployment);
       assertThat(readTable(deployment)).isEqualTo(table);
 
-      value(new ControlBroker(deployment.deployment()).stop("c1", 1, StopMode.CRASH));
+      value(new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH));
       aheadMs.addAndGet(2 * TOMBSTONES_STAY.toMillis());
       publish(deployment, 90);
       compactor(deployment).sweep();
       publish(deployment, 10);
-      value(new ControlBroker(deployment.deployment()).start("c1", 1));
+      value(new Clusters(deployment.deployment()).startBroker("c1", 1));
       publish(deployment, 10);
 
       awaitEqualFiles(deployment);
@@ -197,8 +196,8 @@ class CompactorTest {
 
       // Nor from a replica that was opened when nothing was compacted any more.
       value(alter(deployment, CleanupPolicy.DELETE));
-      value(new ControlBroker(deployment.deployment()).stop("c1", 1, StopMode.CLEAN));
-      value(new ControlBroker(deployment.deployment()).start("c1", 1));
+      value(new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CLEAN));
+      value(new Clusters(deployment.deployment()).startBroker("c1", 1));
       deployment.awaitReady();
       assertThat(offsets(reads, 0, 1_000)).isEqualTo(offsets(fresh, 0, 1_000));
     }
@@ -272,9 +271,9 @@ class CompactorTest {
 
   private static void createTopic(TestDeployment deployment, CleanupPolicy policy) {
     value(
-        new CreateTopic(deployment.deployment())
+        new Topics(deployment.deployment())
             .create(
-                new CreateTopic.Request(
+                new Topics.NewTopic(
                     Optional.empty(),
                     "t",
                     OptionalInt.of(3),
@@ -288,9 +287,9 @@ class CompactorTest {
   }
 
   private static Answer<TopicDescription> alter(TestDeployment deployment, CleanupPolicy policy) {
-    return new AlterTopic(deployment.deployment())
+    return new Topics(deployment.deployment())
         .alter(
-            new AlterTopic.Request(
+            new Topics.TopicChange(
                 Optional.empty(),
                 "t",
                 OptionalInt.empty(),

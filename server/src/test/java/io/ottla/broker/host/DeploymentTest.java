@@ -6,12 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.broker.administer.ClusterDescription;
-import io.ottla.broker.administer.CreateCluster;
-import io.ottla.broker.administer.CreateTopic;
-import io.ottla.broker.administer.DeleteCluster;
-import io.ottla.broker.administer.DeleteTopic;
+import io.ottla.broker.administer.Clusters;
 import io.ottla.broker.administer.DescribeTopics;
 import io.ottla.broker.administer.TopicDescription;
+import io.ottla.broker.administer.Topics;
 import io.ottla.broker.answer.Fact;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
@@ -88,7 +86,7 @@ class DeploymentTest {
   void aClustersNumberIsNeverUsedAgain() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 1);
-      value(new DeleteCluster(deployment.deployment()).delete("c1"));
+      value(new Clusters(deployment.deployment()).delete("c1"));
       assertThat(data.resolve("c1")).doesNotExist();
     }
 
@@ -105,13 +103,13 @@ class DeploymentTest {
   void aSecondClusterOfThatNameOrDirectoryIsRefusedAndNothingIsCreated() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 1);
-      var create = new CreateCluster(deployment.deployment());
+      var create = new Clusters(deployment.deployment());
 
       assertThat(refusal(create.create(TestDeployment.clusterRequest("c1", 1))).code())
           .isEqualTo(RefusalCode.CLUSTER_EXISTS);
       for (String directory : List.of("c1", "c1/inner")) {
         var request =
-            new CreateCluster.Request(
+            new Clusters.NewCluster(
                 "c2",
                 OptionalInt.of(1),
                 Optional.of(directory),
@@ -134,7 +132,7 @@ class DeploymentTest {
     try (var deployment = TestDeployment.open(data)) {
       Refusal refusal =
           refusal(
-              new CreateCluster(deployment.deployment())
+              new Clusters(deployment.deployment())
                   .create(TestDeployment.clusterRequest("photos", 1)));
 
       assertThat(refusal.code()).isEqualTo(RefusalCode.LOG_DIRECTORY_IN_USE);
@@ -145,7 +143,7 @@ class DeploymentTest {
   @Test
   void noClusterTakesTheNameOfAFileOfTheServers() throws IOException {
     try (var deployment = TestDeployment.open(TestDeployment.config(data))) {
-      var create = new CreateCluster(deployment.deployment());
+      var create = new Clusters(deployment.deployment());
       for (String name : List.of("deployment.json.tmp", "Deployment.copy", "deployment.lock")) {
         Refusal refusal = refusal(create.create(TestDeployment.clusterRequest(name, 1)));
 
@@ -172,7 +170,7 @@ class DeploymentTest {
                 small.disk(),
                 small.clock(),
                 settings))) {
-      var create = new CreateCluster(deployment);
+      var create = new Clusters(deployment);
       value(create.create(TestDeployment.clusterRequest("c1", 1)));
 
       Refusal refusal = refusal(create.create(TestDeployment.clusterRequest("c2", 3)));
@@ -198,7 +196,7 @@ class DeploymentTest {
       deployment.createCluster("c1", 3);
       TopicDescription first = deployment.createTopic("liked", 2);
 
-      value(new DeleteTopic(deployment.deployment()).delete(Optional.empty(), "liked"));
+      value(new Topics(deployment.deployment()).delete(Optional.empty(), "liked"));
       TopicDescription second = deployment.createTopic("liked", 3);
 
       assertThat(second.topicId()).isNotEqualTo(first.topicId());
@@ -211,7 +209,7 @@ class DeploymentTest {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 1);
       deployment.createTopic("liked", 1);
-      var create = new CreateTopic(deployment.deployment());
+      var create = new Topics(deployment.deployment());
 
       assertThat(refusal(create.create(TestDeployment.topicRequest("liked", 1))).code())
           .isEqualTo(RefusalCode.TOPIC_EXISTS);

@@ -3,7 +3,7 @@ package io.ottla.broker.host;
 import static io.ottla.broker.host.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.broker.administer.ControlBroker;
+import io.ottla.broker.administer.Clusters;
 import io.ottla.broker.host.TroubledDisk.Operation;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -60,7 +60,7 @@ class FailedForceTest {
       await().until(() -> broker.raft().isEmpty());
       assertThat(forcedLater).doesNotContain(failed.get());
 
-      value(new ControlBroker(deployment.deployment()).start("c1", 2));
+      value(new Clusters(deployment.deployment()).startBroker("c1", 2));
       assertThat(broker.state()).isEqualTo(BrokerState.RUNNING);
       AckedEvents.awaitWhole(deployment, "c1", 2);
       events.publish(deployment, 20);

@@ -8,10 +8,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.ottla.broker.administer.ClusterDescription;
 import io.ottla.broker.administer.ClusterDescriptions;
-import io.ottla.broker.administer.CreateCluster;
-import io.ottla.broker.administer.CreateTopic;
-import io.ottla.broker.administer.DeleteTopic;
+import io.ottla.broker.administer.Clusters;
 import io.ottla.broker.administer.Readiness;
+import io.ottla.broker.administer.Topics;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Appended;
 import io.ottla.broker.answer.Fact;
@@ -89,17 +88,16 @@ class FullDiskTest {
       assertThat(refused.appended()).contains(Appended.NO);
       assertThat(refused.facts()).hasAtLeastOneElementOfType(Fact.RetryAfter.class);
       assertThat(refused.detail()).contains("broker-", "90000000", "100000000");
-      assertThat(
-              refusal(new CreateTopic(deployment.deployment()).create(topicRequest("new"))).code())
+      assertThat(refusal(new Topics(deployment.deployment()).create(topicRequest("new"))).code())
           .isEqualTo(RefusalCode.DISK_FULL);
       assertThat(
               refusal(
-                      new CreateCluster(deployment.deployment())
+                      new Clusters(deployment.deployment())
                           .create(TestDeployment.clusterRequest("c2", 3)))
                   .code())
           .isEqualTo(RefusalCode.DISK_FULL);
       assertThat(readAll(deployment)).containsExactlyInAnyOrderEntriesOf(acked);
-      value(new DeleteTopic(deployment.deployment()).delete(Optional.empty(), "old"));
+      value(new Topics(deployment.deployment()).delete(Optional.empty(), "old"));
       Readiness readiness = new Readiness(deployment.deployment());
       assertThat(readiness.reasonsNotReady()).isEmpty();
       assertThat(readiness.warnings())
@@ -240,7 +238,7 @@ class FullDiskTest {
           .atMost(BACK_WITHIN)
           .until(
               () ->
-                  new DeleteTopic(deployment.deployment()).delete(Optional.empty(), "old")
+                  new Topics(deployment.deployment()).delete(Optional.empty(), "old")
                       instanceof Answer.Ok);
 
       Files.delete(filler);
@@ -308,7 +306,7 @@ class FullDiskTest {
     return ClusterDescriptions.of(cluster(deployment)).brokers().get(broker - 1);
   }
 
-  private static CreateTopic.Request topicRequest(String name) {
+  private static Topics.NewTopic topicRequest(String name) {
     return TestDeployment.topicRequest(name, 1);
   }
 

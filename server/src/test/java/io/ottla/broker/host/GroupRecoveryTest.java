@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.broker.administer.ControlBroker;
-import io.ottla.broker.administer.ControlBroker.StopMode;
+import io.ottla.broker.administer.Clusters;
+import io.ottla.broker.administer.Clusters.StopMode;
 import io.ottla.broker.administer.Readiness;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
@@ -78,11 +78,11 @@ class GroupRecoveryTest {
       for (int broker = 1; broker <= brokers; broker++) {
         AckedEvents.awaitWhole(deployment, "c1", broker);
       }
-      var control = new ControlBroker(deployment.deployment());
+      var control = new Clusters(deployment.deployment());
       // Broker 1 goes last, so that it has the entries of the elections that the first crash
       // causes.
       for (int broker = brokers; broker >= 1; broker--) {
-        value(control.stop("c1", broker, StopMode.CRASH));
+        value(control.stopBroker("c1", broker, StopMode.CRASH));
         if (broker == 3) {
           deployment.awaitReady();
         }
@@ -221,7 +221,7 @@ class GroupRecoveryTest {
           value(
               new CheckCluster(deployment.deployment())
                   .check(
-                      new CheckCluster.Request(
+                      new CheckCluster.CheckRequest(
                           "c1", Optional.empty(), Optional.empty(), Duration.ofHours(1))));
       assertThat(check.equal()).as("%s", check).isTrue();
       assertThat(check.partitions()).allMatch(each -> each.brokers().size() == brokers);

@@ -5,14 +5,12 @@ import static io.ottla.broker.host.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.broker.administer.ControlBroker;
-import io.ottla.broker.administer.ControlBroker.StopMode;
-import io.ottla.broker.administer.CreateCluster;
-import io.ottla.broker.administer.CreateTopic;
-import io.ottla.broker.administer.DeleteCluster;
+import io.ottla.broker.administer.Clusters;
+import io.ottla.broker.administer.Clusters.StopMode;
 import io.ottla.broker.administer.DescribeClusters;
 import io.ottla.broker.administer.DescribeTopics;
 import io.ottla.broker.administer.Readiness;
+import io.ottla.broker.administer.Topics;
 import io.ottla.broker.answer.Fact;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
@@ -130,9 +128,9 @@ class LostDirectoriesTest {
       assertThat(setAside(data.resolve("c1"), 2)).isEmpty();
 
       AckedEvents.copyTree(otherData.resolve("kept"), data.resolve("c1/broker-3"));
-      var control = new ControlBroker(deployment.deployment());
-      value(control.start("c1", 3));
-      value(control.start("c1", 2));
+      var control = new Clusters(deployment.deployment());
+      value(control.startBroker("c1", 3));
+      value(control.startBroker("c1", 2));
       deployment.awaitReady();
       events.awaitAll(deployment);
       AckedEvents.awaitWhole(deployment, "c1", 2);
@@ -145,11 +143,11 @@ class LostDirectoriesTest {
     makeCluster(3, data);
     try (var deployment = TestDeployment.open(data)) {
       deployment.awaitReady();
-      var control = new ControlBroker(deployment.deployment());
+      var control = new Clusters(deployment.deployment());
       for (int broker = 1; broker <= 2; broker++) {
-        value(control.stop("c1", broker, StopMode.CLEAN));
+        value(control.stopBroker("c1", broker, StopMode.CLEAN));
         new SystemDisk().deleteTree(data.resolve("c1/broker-" + broker));
-        value(control.start("c1", broker));
+        value(control.startBroker("c1", broker));
         AckedEvents.awaitWhole(deployment, "c1", broker);
       }
     }
@@ -316,7 +314,7 @@ class LostDirectoriesTest {
           .anyMatch(reason -> reason.contains("log_directory c2 is damaged"));
       events.awaitAll(deployment);
       assertRequestsWithoutAClusterMeanNoOther(deployment);
-      assertThat(refusal(new DeleteCluster(deployment.deployment()).delete("c2")).code())
+      assertThat(refusal(new Clusters(deployment.deployment()).delete("c2")).code())
           .isEqualTo(RefusalCode.CLUSTER_DAMAGED);
     }
     assertThat(data.resolve("c2/broker-1/raft")).exists();
@@ -331,8 +329,7 @@ class LostDirectoriesTest {
     assertThat(refusal(describe.one(Optional.empty(), "u")).code())
         .isEqualTo(RefusalCode.CLUSTER_DAMAGED);
     Refusal required =
-        refusal(
-            new CreateTopic(deployment.deployment()).create(TestDeployment.topicRequest("u", 1)));
+        refusal(new Topics(deployment.deployment()).create(TestDeployment.topicRequest("u", 1)));
     assertThat(required.code()).isEqualTo(RefusalCode.CLUSTER_REQUIRED);
     assertThat(required.facts()).contains(new Fact.Candidates(List.of("c1", "c2")));
   }
@@ -437,7 +434,7 @@ class LostDirectoriesTest {
       events.awaitAll(deployment);
       assertThat(
               refusal(
-                      new CreateCluster(deployment.deployment())
+                      new Clusters(deployment.deployment())
                           .create(TestDeployment.clusterRequest("backup", 1)))
                   .code())
           .isEqualTo(RefusalCode.LOG_DIRECTORY_IN_USE);

@@ -4,8 +4,8 @@ import static io.ottla.broker.host.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.broker.administer.ControlBroker;
-import io.ottla.broker.administer.ControlBroker.StopMode;
+import io.ottla.broker.administer.Clusters;
+import io.ottla.broker.administer.Clusters.StopMode;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.produce.ProduceEvents;
@@ -39,7 +39,7 @@ class LostElectionTest {
       assertThat(publish(deployment, Duration.ofSeconds(10))).isInstanceOf(Answer.Ok.class);
       List<Path> obstacles = obstructVotes();
 
-      value(new ControlBroker(deployment.deployment()).stop("c1", 1, StopMode.CRASH));
+      value(new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH));
       await()
           .during(Duration.ofSeconds(3))
           .atMost(Duration.ofSeconds(6))

@@ -2,9 +2,9 @@ package io.ottla.broker.host;
 
 import static io.ottla.broker.host.TestDeployment.value;
 
-import io.ottla.broker.administer.ControlBroker;
-import io.ottla.broker.administer.ControlBroker.StopMode;
-import io.ottla.broker.administer.CreateTopic;
+import io.ottla.broker.administer.Clusters;
+import io.ottla.broker.administer.Clusters.StopMode;
+import io.ottla.broker.administer.Topics;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.host.PowerHistory.Promised;
@@ -162,9 +162,9 @@ final class PowerLife {
   private static void createTopic(
       TestDeployment deployment, String name, OptionalLong retentionBytes, CleanupPolicy policy) {
     value(
-        new CreateTopic(deployment.deployment())
+        new Topics(deployment.deployment())
             .create(
-                new CreateTopic.Request(
+                new Topics.NewTopic(
                     Optional.of(CLUSTER),
                     name,
                     OptionalInt.of(3),
@@ -234,7 +234,7 @@ final class PowerLife {
   }
 
   private void act(TestDeployment deployment, long endNanos) {
-    var control = new ControlBroker(deployment.deployment());
+    var control = new Clusters(deployment.deployment());
     int broker = 1 + random.nextInt(3);
     pause(random.nextInt(300), endNanos);
     noticeRebuild(deployment);
@@ -259,10 +259,10 @@ final class PowerLife {
   }
 
   private static void restart(
-      ControlBroker control, int broker, StopMode mode, int awayMillis, long endNanos) {
-    control.stop(CLUSTER, broker, mode);
+      Clusters control, int broker, StopMode mode, int awayMillis, long endNanos) {
+    control.stopBroker(CLUSTER, broker, mode);
     pause(awayMillis, endNanos);
-    control.start(CLUSTER, broker);
+    control.startBroker(CLUSTER, broker);
   }
 
   private static void checkpoint(TestDeployment deployment, int broker) {
@@ -277,7 +277,7 @@ final class PowerLife {
   }
 
   /** The journal of one replica goes, if the two others are well; it is rebuilt from them. */
-  private void loseJournal(TestDeployment deployment, ControlBroker control, int broker) {
+  private void loseJournal(TestDeployment deployment, Clusters control, int broker) {
     int group = 1 + random.nextInt(3);
     if (lost != null || !allWell(deployment, group)) {
       return;
@@ -287,7 +287,7 @@ final class PowerLife {
             .resolve(shape.groups().get(group).id().toString())
             .resolve("current");
     Disk disk = new MirroredDisk(model);
-    control.stop(CLUSTER, broker, StopMode.CRASH);
+    control.stopBroker(CLUSTER, broker, StopMode.CRASH);
     lost = new Lost(broker, group, journal);
     history.mayBeLost(journal);
     try {
@@ -300,7 +300,7 @@ final class PowerLife {
     } catch (IOException e) {
       throw new IllegalStateException(e);
     }
-    control.start(CLUSTER, broker);
+    control.startBroker(CLUSTER, broker);
   }
 
   private void noticeRebuild(TestDeployment deployment) {

@@ -5,8 +5,8 @@ import static io.ottla.broker.host.TestDeployment.value;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.broker.administer.ControlBroker;
-import io.ottla.broker.administer.ControlBroker.StopMode;
+import io.ottla.broker.administer.Clusters;
+import io.ottla.broker.administer.Clusters.StopMode;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Appended;
 import io.ottla.broker.answer.Refusal;
@@ -60,12 +60,12 @@ class RetrySafetyTest {
 
       nowMs.addAndGet(5_000);
       assertThat(again(deployment, producer)).isEqualTo(first);
-      value(new ControlBroker(deployment.deployment()).stop("c1", 1, StopMode.CRASH));
+      value(new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH));
       assertThat(again(deployment, producer)).as("another leader").isEqualTo(first);
-      value(new ControlBroker(deployment.deployment()).start("c1", 1));
+      value(new Clusters(deployment.deployment()).startBroker("c1", 1));
       checkpoint(deployment);
-      value(new ControlBroker(deployment.deployment()).stop("c1", 2, StopMode.CRASH));
-      value(new ControlBroker(deployment.deployment()).start("c1", 2));
+      value(new Clusters(deployment.deployment()).stopBroker("c1", 2, StopMode.CRASH));
+      value(new Clusters(deployment.deployment()).startBroker("c1", 2));
       assertThat(again(deployment, producer)).as("a checkpoint").isEqualTo(first);
     }
     try (var deployment = TestDeployment.open(config())) {
@@ -97,7 +97,7 @@ class RetrySafetyTest {
     try (var deployment = TestDeployment.open(config())) {
       deployment.awaitReady();
       AckedEvents.awaitWhole(deployment, "c1", 2);
-      value(new ControlBroker(deployment.deployment()).stop("c1", 1, StopMode.CRASH));
+      value(new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH));
 
       assertThat(again(deployment, producer)).isEqualTo(first);
       assertThat(events(deployment)).isEqualTo(20);

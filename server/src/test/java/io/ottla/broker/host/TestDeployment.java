@@ -3,10 +3,10 @@ package io.ottla.broker.host;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.ottla.broker.administer.ClusterDescription;
-import io.ottla.broker.administer.CreateCluster;
-import io.ottla.broker.administer.CreateTopic;
+import io.ottla.broker.administer.Clusters;
 import io.ottla.broker.administer.Readiness;
 import io.ottla.broker.administer.TopicDescription;
+import io.ottla.broker.administer.Topics;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.serve.DataGroup;
@@ -165,11 +165,11 @@ public final class TestDeployment implements AutoCloseable {
 
   /** A cluster with default settings. */
   public ClusterDescription createCluster(String name, int brokers) {
-    return value(new CreateCluster(deployment).create(clusterRequest(name, brokers)));
+    return value(new Clusters(deployment).create(clusterRequest(name, brokers)));
   }
 
-  public static CreateCluster.Request clusterRequest(String name, int brokers) {
-    return new CreateCluster.Request(
+  public static Clusters.NewCluster clusterRequest(String name, int brokers) {
+    return new Clusters.NewCluster(
         name,
         OptionalInt.of(brokers),
         Optional.empty(),
@@ -180,11 +180,11 @@ public final class TestDeployment implements AutoCloseable {
 
   /** A topic with default settings. */
   public TopicDescription createTopic(String name, int partitions) {
-    return value(new CreateTopic(deployment).create(topicRequest(name, partitions)));
+    return value(new Topics(deployment).create(topicRequest(name, partitions)));
   }
 
-  public static CreateTopic.Request topicRequest(String name, int partitions) {
-    return new CreateTopic.Request(
+  public static Topics.NewTopic topicRequest(String name, int partitions) {
+    return new Topics.NewTopic(
         Optional.empty(),
         name,
         OptionalInt.of(partitions),

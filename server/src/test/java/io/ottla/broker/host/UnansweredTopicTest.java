@@ -3,8 +3,8 @@ package io.ottla.broker.host;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.broker.administer.CreateTopic;
 import io.ottla.broker.administer.TopicDescription;
+import io.ottla.broker.administer.Topics;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
@@ -28,8 +28,8 @@ class UnansweredTopicTest {
       test.createCluster("c1", 1);
       Deployment deployment = test.deployment();
       UnansweredCreations unanswered = new UnansweredCreations();
-      var hurried = new CreateTopic(deployment, unanswered, Duration.ofSeconds(2));
-      var patient = new CreateTopic(deployment, unanswered, Duration.ofSeconds(30));
+      var hurried = new Topics(deployment, unanswered, Duration.ofSeconds(2));
+      var patient = new Topics(deployment, unanswered, Duration.ofSeconds(30));
       Cluster cluster = deployment.find("c1").orElseThrow();
       CompletableFuture<Void> answered = new CompletableFuture<>();
       disk.setTrouble(
@@ -63,9 +63,9 @@ class UnansweredTopicTest {
       for (String name : new String[] {"c1", "c2"}) {
         test.createCluster(name, 1);
         var request = TestDeployment.topicRequest("t", 1);
-        new CreateTopic(test.deployment())
+        new Topics(test.deployment())
             .create(
-                new CreateTopic.Request(
+                new Topics.NewTopic(
                     Optional.of(name),
                     request.name(),
                     request.partitions(),

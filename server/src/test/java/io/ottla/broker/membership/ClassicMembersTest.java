@@ -5,14 +5,15 @@ import static io.ottla.broker.host.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.access.right.Rights;
 import io.ottla.broker.UseCases;
-import io.ottla.broker.administer.ControlBroker.StopMode;
+import io.ottla.broker.administer.Clusters.StopMode;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.consumer.ConsumerSettings;
 import io.ottla.broker.consumer.ConsumerSummary;
-import io.ottla.broker.consumer.CreateConsumer;
+import io.ottla.broker.consumer.Consumers;
 import io.ottla.broker.consumer.GroupDescription;
 import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.fetch.StartFrom;
@@ -101,13 +102,16 @@ class ClassicMembersTest {
     member.commit(0, 0);
 
     assertThat(refusal(createConsumer("g")).code()).isEqualTo(RefusalCode.GROUP_PROTOCOL);
-    assertThat(refusal(uses.deleteGroup().delete(Optional.empty(), "g")).code())
+    assertThat(refusal(uses.deleteGroup(Rights.ALL).delete(Optional.empty(), "g")).code())
         .isEqualTo(RefusalCode.GROUP_ACTIVE);
-    GroupDescription seen = value(uses.describeGroups().one(Optional.empty(), "g"));
+    GroupDescription seen = value(uses.describeGroups(Rights.ALL).one(Optional.empty(), "g"));
     assertThat(seen.protocol()).isEqualTo("classic");
     assertThat(seen.members()).hasSize(1);
     assertThat(seen.members().getFirst().assignment()).hasSize(PARTITIONS);
-    assertThat(value(uses.describeConsumers().lastSeen(Optional.empty(), Optional.of("g"), 10)))
+    assertThat(
+            value(
+                uses.describeConsumers(Rights.ALL)
+                    .lastSeen(Optional.empty(), Optional.of("g"), 10)))
         .singleElement()
         .satisfies(
             consumer -> {
@@ -118,10 +122,10 @@ class ClassicMembersTest {
     member.leave();
     long consumer = value(createConsumer("g")).consumerId();
     assertThat(refused(member.join())).isEqualTo(ClassicRefusal.INCONSISTENT_PROTOCOL);
-    assertThat(value(uses.groupOffsets().fetch(cluster(), "g"))).hasSize(1);
-    value(uses.deleteConsumer().delete(consumer));
-    value(uses.coordinatedGroups().delete(cluster(), "g"));
-    assertThat(refusal(uses.coordinatedGroups().describe(cluster(), "g")).code())
+    assertThat(value(uses.groupOffsets(Rights.ALL).fetch(cluster(), "g"))).hasSize(1);
+    value(uses.consumers(Rights.ALL).delete(consumer));
+    value(uses.coordinatedGroups(Rights.ALL).delete(cluster(), "g"));
+    assertThat(refusal(uses.coordinatedGroups(Rights.ALL).describe(cluster(), "g")).code())
         .isEqualTo(RefusalCode.GROUP_NOT_FOUND);
   }
 
@@ -138,7 +142,7 @@ class ClassicMembersTest {
     List<Event> events =
         List.of(new Event(0, null, Member.bytes("1"), List.of(), Event.NO_TIMESTAMP));
     value(
-        uses.produceEvents()
+        uses.produceEvents(Rights.ALL)
             .produce(
                 new ProduceRequest(
                     Optional.empty(), TOPIC, events, Duration.ofSeconds(20), Optional.empty())));
@@ -148,7 +152,7 @@ class ClassicMembersTest {
 
   private static PollResult poll(long consumer) {
     return value(
-        uses.pollEvents()
+        uses.pollEvents(Rights.ALL)
             .poll(
                 new PollRequest(
                     Optional.empty(),
@@ -190,8 +194,8 @@ class ClassicMembersTest {
         var leadership = cluster().dataGroup(coordinator).replication().leadership();
         if (leadership.isPresent()) {
           int broker = leadership.get().brokerId();
-          value(uses.controlBroker().stop("c1", broker, StopMode.CRASH));
-          value(uses.controlBroker().start("c1", broker));
+          value(uses.clusters().stopBroker("c1", broker, StopMode.CRASH));
+          value(uses.clusters().startBroker("c1", broker));
         }
       }
       ends.set(true);
@@ -202,7 +206,7 @@ class ClassicMembersTest {
       throw new AssertionError("seed " + seed, e);
     }
     assertThat(committed).isNotEmpty();
-    var stored = value(uses.groupOffsets().fetch(cluster(), group));
+    var stored = value(uses.groupOffsets(Rights.ALL).fetch(cluster(), group));
     committed.forEach(
         (partition, offset) ->
             assertThat(stored.get(new NamedPartition(TOPIC, partition)).offset())
@@ -212,8 +216,8 @@ class ClassicMembersTest {
 
   private static Answer<io.ottla.broker.consumer.ConsumerMembership> createConsumer(String group) {
     var settings = new ConsumerSettings(List.of(TOPIC), new StartFrom.Earliest(), 45_000, false);
-    return uses.createConsumer()
-        .create(new CreateConsumer.Request(Optional.empty(), Optional.of(group), settings));
+    return uses.consumers(Rights.ALL)
+        .create(new Consumers.NewConsumer(Optional.empty(), Optional.of(group), settings));
   }
 
   private static ServingCluster cluster() {
@@ -245,7 +249,7 @@ class ClassicMembersTest {
     ClassicReply<Joined> join() throws InterruptedException {
       ids++;
       return answered(
-          uses.groupMembership()
+          uses.groupMembership(Rights.ALL)
               .join(
                   cluster(),
                   new Join(
@@ -288,7 +292,7 @@ class ClassicMembersTest {
                       own)));
       ClassicReply<Synced> synced =
           answered(
-              uses.groupMembership()
+              uses.groupMembership(Rights.ALL)
                   .sync(
                       cluster(),
                       new Sync(
@@ -318,7 +322,7 @@ class ClassicMembersTest {
     boolean commit(int partition, long offset) {
       Commit commit = new Commit(new NamedPartition(TOPIC, partition), offset, -1, "");
       Answer<CommitOutcome> answer =
-          uses.groupOffsets()
+          uses.groupOffsets(Rights.ALL)
               .commit(cluster(), new CommitRequest(group, caller(), generation, List.of(commit)));
       return answer instanceof Answer.Ok<CommitOutcome>(CommitOutcome outcome)
           && outcome.reply() instanceof Ready<?>;
@@ -326,11 +330,12 @@ class ClassicMembersTest {
 
     private boolean isAlive() {
       Heartbeat heartbeat = new Heartbeat(group, caller(), generation);
-      return answered(uses.groupMembership().heartbeat(cluster(), heartbeat)) instanceof Ready<?>;
+      return answered(uses.groupMembership(Rights.ALL).heartbeat(cluster(), heartbeat))
+          instanceof Ready<?>;
     }
 
     void leave() {
-      value(uses.groupMembership().leave(cluster(), new Leave(group, List.of(caller()))));
+      value(uses.groupMembership(Rights.ALL).leave(cluster(), new Leave(group, List.of(caller()))));
       id = "";
     }
 
@@ -357,7 +362,7 @@ class ClassicMembersTest {
             }
           }
           if (random.nextInt(40) == 0) {
-            uses.groupMembership().leave(cluster(), new Leave(group, List.of(caller())));
+            uses.groupMembership(Rights.ALL).leave(cluster(), new Leave(group, List.of(caller())));
             id = "";
             break;
           }

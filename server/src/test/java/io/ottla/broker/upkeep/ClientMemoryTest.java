@@ -5,11 +5,9 @@ import static io.ottla.broker.host.TestDeployment.value;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.broker.administer.AlterTopic;
-import io.ottla.broker.administer.CreateCluster;
-import io.ottla.broker.administer.CreateTopic;
-import io.ottla.broker.administer.DeleteTopic;
+import io.ottla.broker.administer.Clusters;
 import io.ottla.broker.administer.TopicDescription;
+import io.ottla.broker.administer.Topics;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Appended;
 import io.ottla.broker.answer.Fact;
@@ -18,9 +16,7 @@ import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.consumer.ConsumerMembership;
 import io.ottla.broker.consumer.ConsumerSettings;
-import io.ottla.broker.consumer.CreateConsumer;
-import io.ottla.broker.consumer.DeleteConsumer;
-import io.ottla.broker.consumer.HeartbeatConsumer;
+import io.ottla.broker.consumer.Consumers;
 import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.fetch.StartFrom;
 import io.ottla.broker.host.BrokerSettings;
@@ -168,7 +164,7 @@ class ClientMemoryTest {
   void producersMayTakeTheRoomOfBrokersThatAreNotThereWhichThenCannotBeMade() throws IOException {
     try (var deployment = open(MEMORY.withBrokers(4).withProducers(6_000, 1_000))) {
       deployment.createTopic("wide", 100);
-      CreateCluster create = new CreateCluster(deployment.deployment());
+      Clusters create = new Clusters(deployment.deployment());
       long first = value(register(deployment)).id();
       ProduceResult kept = value(publishToAll(deployment, first));
       int producers = 1;
@@ -245,7 +241,7 @@ class ClientMemoryTest {
   void aConsumerTooManyIsRefusedUntilOneLeaves() throws IOException {
     try (var deployment = open(MEMORY.withConsumers(2, PLENTY));
         var coordinators = GroupCoordinators.start(deployment.deployment())) {
-      CreateConsumer create = new CreateConsumer(deployment.deployment(), coordinators);
+      Consumers create = new Consumers(deployment.deployment(), coordinators);
       long first = value(consumer(create)).consumerId();
       value(consumer(create));
 
@@ -264,7 +260,7 @@ class ClientMemoryTest {
   void aConsumerWhoseGroupHasNoRoomIsRefusedAndTheOthersGoOn() throws IOException {
     try (var deployment = open(MEMORY.withConsumers(100, 20_000));
         var coordinators = GroupCoordinators.start(deployment.deployment())) {
-      CreateConsumer create = new CreateConsumer(deployment.deployment(), coordinators);
+      Consumers create = new Consumers(deployment.deployment(), coordinators);
       List<Long> consumers = new ArrayList<>();
       Answer<ConsumerMembership> answer = consumer(create);
       while (answer instanceof Answer.Ok<ConsumerMembership>(var member) && consumers.size() < 50) {
@@ -277,11 +273,11 @@ class ClientMemoryTest {
       assertThat(consumers).hasSizeBetween(2, 10);
       assertThat(refusal.code()).isEqualTo(RefusalCode.TOO_MANY_GROUPS);
       assertThat(refusal.facts()).hasAtLeastOneElementOfType(Fact.RetryAfter.class);
-      HeartbeatConsumer heartbeat = new HeartbeatConsumer(deployment.deployment(), coordinators);
-      consumers.forEach(id -> value(heartbeat.beat(id)));
+      Consumers heartbeat = new Consumers(deployment.deployment(), coordinators);
+      consumers.forEach(id -> value(heartbeat.heartbeat(id)));
       Awaitility.await()
           .until(() -> cluster(deployment).view().consumers().size() == consumers.size());
-      value(new DeleteConsumer(deployment.deployment(), coordinators).delete(consumers.getFirst()));
+      value(new Consumers(deployment.deployment(), coordinators).delete(consumers.getFirst()));
       value(consumer(create));
     }
   }
@@ -290,7 +286,7 @@ class ClientMemoryTest {
   void morePartitionsThanThereIsMemoryForAreRefusedUntilATopicIsGone() throws IOException {
     // Three replicas of each: three of __consumer_offsets, one of t, and six more.
     try (var deployment = open(MEMORY.withPartitionReplicas(3 * 10))) {
-      CreateTopic create = new CreateTopic(deployment.deployment());
+      Topics create = new Topics(deployment.deployment());
       value(create.create(TestDeployment.topicRequest("large", 5)));
 
       Refusal refusal = refusal(create.create(TestDeployment.topicRequest("more", 2)));
@@ -300,19 +296,19 @@ class ClientMemoryTest {
       assertThat(refusal(grow(deployment, 7)).code()).isEqualTo(RefusalCode.TOO_MANY_PARTITIONS);
       value(grow(deployment, 6));
       value(publishWithout(deployment));
-      value(new DeleteTopic(deployment.deployment()).delete(Optional.empty(), "large"));
+      value(new Topics(deployment.deployment()).delete(Optional.empty(), "large"));
       value(create.create(TestDeployment.topicRequest("more", 6)));
     }
   }
 
   private static Answer<TopicDescription> grow(TestDeployment deployment, int partitions) {
-    return new AlterTopic(deployment.deployment())
-        .alter(AlterTopic.Request.toPartitions(Optional.empty(), "large", partitions));
+    return new Topics(deployment.deployment())
+        .alter(Topics.TopicChange.toPartitions(Optional.empty(), "large", partitions));
   }
 
-  private static Answer<ConsumerMembership> consumer(CreateConsumer create) {
+  private static Answer<ConsumerMembership> consumer(Consumers create) {
     return create.create(
-        new CreateConsumer.Request(
+        new Consumers.NewConsumer(
             Optional.empty(),
             Optional.empty(),
             new ConsumerSettings(List.of("t"), new StartFrom.Earliest(), 45_000, true)));

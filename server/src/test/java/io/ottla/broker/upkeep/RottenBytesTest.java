@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.broker.administer.ControlBroker;
-import io.ottla.broker.administer.ControlBroker.StopMode;
+import io.ottla.broker.administer.Clusters;
+import io.ottla.broker.administer.Clusters.StopMode;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.check.CheckCluster;
 import io.ottla.broker.check.CheckCursor;
@@ -80,7 +80,7 @@ class RottenBytesTest {
       byte[] whole = Files.readAllBytes(file(leader));
       flip(file(leader), 70);
 
-      value(new ControlBroker(deployment.deployment()).start("c1", rebuilt));
+      value(new Clusters(deployment.deployment()).startBroker("c1", rebuilt));
       awaitReplica(deployment, rebuilt);
 
       assertThat(Files.readAllBytes(file(rebuilt))).isEqualTo(whole);
@@ -101,7 +101,7 @@ class RottenBytesTest {
         flip(file(damaged), 24);
       }
 
-      value(new ControlBroker(deployment.deployment()).start("c1", rebuilt));
+      value(new Clusters(deployment.deployment()).startBroker("c1", rebuilt));
       awaitReplica(deployment, rebuilt);
 
       PartitionReader reader = reader(deployment, rebuilt).orElseThrow();
@@ -224,7 +224,8 @@ class RottenBytesTest {
       awaitReplicas(deployment);
       CheckCluster check = new CheckCluster(deployment.deployment());
       var ofTopic =
-          new CheckCluster.Request("c1", Optional.of("t"), Optional.empty(), Duration.ofHours(1));
+          new CheckCluster.CheckRequest(
+              "c1", Optional.of("t"), Optional.empty(), Duration.ofHours(1));
 
       ClusterCheck.PartitionCheck before = value(check.check(ofTopic)).partitions().getFirst();
       forge(file(2));
@@ -252,7 +253,7 @@ class RottenBytesTest {
       publish(deployment, 30);
       awaitReplica(deployment, 1);
       awaitReplica(deployment, 3);
-      value(new ControlBroker(deployment.deployment()).stop("c1", 2, StopMode.CRASH));
+      value(new Clusters(deployment.deployment()).stopBroker("c1", 2, StopMode.CRASH));
 
       ClusterCheck check = check(deployment);
 
@@ -286,7 +287,7 @@ class RottenBytesTest {
     return value(
         new CheckCluster(deployment.deployment())
             .check(
-                new CheckCluster.Request(
+                new CheckCluster.CheckRequest(
                     "c1", Optional.of("t"), Optional.empty(), Duration.ofHours(1))));
   }
 
@@ -302,7 +303,8 @@ class RottenBytesTest {
       do {
         ClusterCheck part =
             value(
-                check.check(new CheckCluster.Request("c1", Optional.empty(), from, Duration.ZERO)));
+                check.check(
+                    new CheckCluster.CheckRequest("c1", Optional.empty(), from, Duration.ZERO)));
         assertThat(part.partitions()).hasSize(1);
         seen.add(part.partitions().getFirst().topic() + part.partitions().getFirst().partition());
         from = part.next().flatMap(cursor -> CheckCursor.parse(cursor.toString()));
@@ -352,7 +354,7 @@ class RottenBytesTest {
 
   /** The disk of a broker is lost while it is down. */
   private void loseReplica(TestDeployment deployment, int broker) throws IOException {
-    value(new ControlBroker(deployment.deployment()).stop("c1", broker, StopMode.CRASH));
+    value(new Clusters(deployment.deployment()).stopBroker("c1", broker, StopMode.CRASH));
     Path directory = data.resolve("c1/broker-" + broker);
     for (String part : List.of("raft", "checkpoints", "topics")) {
       new SystemDisk().deleteTree(directory.resolve(part));

@@ -39,7 +39,7 @@ class PostEventsTest {
 
   private RequestHandler json(Answer<ProduceResult> answer) {
     return new PostEvents(
-        request -> {
+        (_, request) -> {
           asked.add(request);
           return answer;
         });
@@ -47,7 +47,7 @@ class PostEventsTest {
 
   private RequestHandler bytes(Answer<ProduceResult> answer) {
     return new PostEventBytes(
-        request -> {
+        (_, request) -> {
           asked.add(request);
           return answer;
         });

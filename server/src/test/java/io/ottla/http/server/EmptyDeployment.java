@@ -6,6 +6,8 @@ import io.ottla.broker.UseCases;
 import io.ottla.broker.host.BrokerSettings;
 import io.ottla.broker.host.Deployment;
 import io.ottla.disk.SystemDisk;
+import io.ottla.http.caller.AuditEntries;
+import io.ottla.http.metrics.ServerCounts;
 import io.ottla.http.request.Route;
 import io.ottla.replication.group.ReplicationSettings;
 import java.io.IOException;
@@ -42,7 +44,9 @@ final class EmptyDeployment implements AutoCloseable {
   }
 
   List<Route> routes() {
-    return Routes.of(useCases, Optional.of(tokens)).routes();
+    return Routes.of(
+            useCases, new ServerCounts(), new AuditEntries(), Optional.of(tokens), List.of(), "")
+        .routes();
   }
 
   @Override

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ItemsTest {
   private final FakeStream stream = new FakeStream();
   private final RequestHandler handler =
-      new PostEventItems(asked -> stream.open(asked), _ -> Reply.noContent());
+      new PostEventItems((_, asked) -> stream.open(asked), _ -> Reply.noContent());
 
   private Reply.Whole post(Map<String, String> query, String body) throws Exception {
     byte[] bytes = body.getBytes(UTF_8);

@@ -2,7 +2,6 @@ package io.ottla.http.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.http.page.GetOpenApi;
 import io.ottla.http.request.Route;
 import io.ottla.http.request.Route.Handling;
 import io.ottla.testkit.openapi.ApiDescription;
@@ -37,7 +36,7 @@ class OpenApiReferenceTest {
 
   @BeforeAll
   static void read() throws IOException {
-    try (InputStream in = GetOpenApi.class.getResourceAsStream("openapi.yaml")) {
+    try (InputStream in = PageRoutes.class.getResourceAsStream("openapi.yaml")) {
       api = ApiDescription.parse(new String(in.readAllBytes(), StandardCharsets.UTF_8));
     }
   }

@@ -70,7 +70,7 @@ class StalledClientsTest {
           largeAnswers.incrementAndGet();
           return Reply.json(200, spaces(LARGE_BYTES));
         };
-    Route large = Route.of("GET", "/large", new Listing.Turns().listing("/large", listing));
+    Route large = Route.listing("/large", listing);
     return HttpServer.start(
         new HttpServer.Config("127.0.0.1", 0),
         new RouteTable(List.of(endless, large)),

@@ -52,7 +52,9 @@ class UploadTest {
         Route.of(
             "POST",
             "/events",
-            Map.of(Media.LINES, new Handling.OfArriving(new PostEventLines(s -> stream.open(s)))));
+            Map.of(
+                Media.LINES,
+                new Handling.OfArriving(new PostEventLines((_, s) -> stream.open(s)))));
     server =
         HttpServer.start(
             new HttpServer.Config("127.0.0.1", 0),

@@ -5,8 +5,8 @@ import io.ottla.access.caller.Principal;
 import io.ottla.access.caller.RateLimits;
 import io.ottla.access.right.Rights;
 import io.ottla.broker.UseCases;
-import io.ottla.broker.administer.CreateCluster;
-import io.ottla.broker.administer.CreateTopic;
+import io.ottla.broker.administer.Clusters;
+import io.ottla.broker.administer.Topics;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.host.BrokerSettings;
@@ -72,9 +72,9 @@ public final class ServedTopics implements AutoCloseable {
     useCases = UseCases.of(deployment, InstantSource.system());
     value(
         useCases
-            .createCluster()
+            .clusters()
             .create(
-                new CreateCluster.Request(
+                new Clusters.NewCluster(
                     "c1",
                     OptionalInt.of(1),
                     Optional.empty(),
@@ -111,9 +111,9 @@ public final class ServedTopics implements AutoCloseable {
   public Topic createTopic(String name, int partitions, CleanupPolicy cleanup) {
     value(
         useCases
-            .createTopic()
+            .topics()
             .create(
-                new CreateTopic.Request(
+                new Topics.NewTopic(
                     Optional.empty(),
                     name,
                     OptionalInt.of(partitions),
@@ -128,7 +128,7 @@ public final class ServedTopics implements AutoCloseable {
   }
 
   public void deleteTopic(String name) {
-    value(useCases.deleteTopic().delete(Optional.empty(), name));
+    value(useCases.topics().delete(Optional.empty(), name));
   }
 
   /** Appends one batch with an event for each time; all have the same key. */
@@ -141,7 +141,7 @@ public final class ServedTopics implements AutoCloseable {
             .toList();
     value(
         useCases
-            .produceEvents()
+            .produceEvents(Rights.ALL)
             .produce(
                 new ProduceRequest(
                     Optional.empty(), topic, events, Duration.ofSeconds(30), Optional.empty())));
@@ -180,7 +180,7 @@ public final class ServedTopics implements AutoCloseable {
             "test",
             InetAddress.getLoopbackAddress(),
             new Principal("somebody", rights, RateLimits.NONE, "", Authentication.NONE),
-            useCases.seenWith(rights)));
+            useCases));
   }
 
   public static <T extends ApiMessage> T body(Reply reply, Class<T> type) {

@@ -5,11 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.access.right.Rights;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.consumer.ConsumerMembership;
 import io.ottla.broker.consumer.ConsumerSettings;
-import io.ottla.broker.consumer.CreateConsumer;
+import io.ottla.broker.consumer.Consumers;
 import io.ottla.broker.fetch.StartFrom;
 import io.ottla.broker.membership.GroupOffsets;
 import io.ottla.broker.offset.CommitRequest;
@@ -196,7 +197,8 @@ class JavaConsumersTest {
       until(() -> topics(consumer).equals(Set.of("kept")), consumer);
     }
 
-    assertThat(value(served.uses.groupOffsets().fetch(served.cluster(), "drops")).values())
+    assertThat(
+            value(served.uses.groupOffsets(Rights.ALL).fetch(served.cluster(), "drops")).values())
         .map(CommittedOffset::offset)
         .containsExactly(10L, 10L, 10L, 10L);
   }
@@ -257,7 +259,7 @@ class JavaConsumersTest {
   /** kafkajs commits -2 for the earliest offset and -1 for the latest, and reads them back. */
   @Test
   void aNegativeCommitIsKeptForKafkasClientsAndIsNoneOverHttp() {
-    GroupOffsets offsets = served.uses.groupOffsets();
+    GroupOffsets offsets = served.uses.groupOffsets(Rights.ALL);
     var first = new NamedPartition("t", 0);
     var nobody = new Caller("", Optional.empty());
     for (long offset : new long[] {7, -1, -2}) {
@@ -270,7 +272,8 @@ class JavaConsumersTest {
     }
 
     var ofGroup = new OffsetsRequest.OfGroup(Optional.empty(), "negative", Optional.of("t"));
-    var progress = value(served.uses.describeOffsets().describe(ofGroup)).partitions().getFirst();
+    var progress =
+        value(served.uses.describeOffsets(Rights.ALL).describe(ofGroup)).partitions().getFirst();
     assertThat(progress.committed()).isEmpty();
     assertThat(progress.lag()).isEqualTo(EVENTS);
     value(offsets.forget(served.cluster(), "negative", List.of(first)));
@@ -431,14 +434,18 @@ class JavaConsumersTest {
   void bothWorldsShareCommitsButNotAGroupAtTheSameTime() {
     long byHttp = value(createConsumer("both")).consumerId();
     var commit = new PartitionOffset(Optional.of("t"), 0, 18, Optional.empty());
-    value(served.uses.commitOffsets().commit(new CommitRequest.Offsets(byHttp, List.of(commit))));
+    value(
+        served
+            .uses
+            .commitOffsets(Rights.ALL)
+            .commit(new CommitRequest.Offsets(byHttp, List.of(commit))));
 
     try (var consumer = consumer("both", Map.of())) {
       consumer.subscribe(List.of("t"));
       assertThatThrownBy(() -> until(() -> false, consumer))
           .isInstanceOf(InconsistentGroupProtocolException.class);
     }
-    value(served.uses.deleteConsumer().delete(byHttp));
+    value(served.uses.consumers(Rights.ALL).delete(byHttp));
     try (var consumer = consumer("both", Map.of())) {
       consumer.subscribe(List.of("t"));
       assertThat(read(consumer, PARTITIONS * EVENTS - 18)).isNotEmpty();
@@ -455,15 +462,19 @@ class JavaConsumersTest {
     var settings = new ConsumerSettings(List.of("t"), new StartFrom.Earliest(), 45_000, false);
     return served
         .uses
-        .createConsumer()
-        .create(new CreateConsumer.Request(Optional.empty(), Optional.of(group), settings));
+        .consumers(Rights.ALL)
+        .create(new Consumers.NewConsumer(Optional.empty(), Optional.of(group), settings));
   }
 
   @Test
   void toolsSeeResetAndDeleteTheGroupsOfHttpConsumers() throws Exception {
     long id = value(createConsumer("tools")).consumerId();
     var commit = new PartitionOffset(Optional.of("t"), 0, 18, Optional.of("note"));
-    value(served.uses.commitOffsets().commit(new CommitRequest.Offsets(id, List.of(commit))));
+    value(
+        served
+            .uses
+            .commitOffsets(Rights.ALL)
+            .commit(new CommitRequest.Offsets(id, List.of(commit))));
     TopicPartition first = new TopicPartition("t", 0);
     try (Admin admin = admin()) {
       assertThat(admin.listGroups().all().get()).anyMatch(group -> group.groupId().equals("tools"));
@@ -483,12 +494,14 @@ class JavaConsumersTest {
       assertThatThrownBy(() -> admin.deleteConsumerGroups(Set.of("tools")).all().get())
           .hasCauseInstanceOf(KafkaException.class);
 
-      value(served.uses.deleteConsumer().delete(id));
+      value(served.uses.consumers(Rights.ALL).delete(id));
       admin.alterConsumerGroupOffsets("tools", reset).all().get();
-      assertThat(value(served.uses.groupOffsets().fetch(served.cluster(), "tools")).values())
+      assertThat(
+              value(served.uses.groupOffsets(Rights.ALL).fetch(served.cluster(), "tools")).values())
           .allMatch(offset -> offset.offset() == 3);
       admin.deleteConsumerGroupOffsets("tools", Set.of(first)).all().get();
-      assertThat(value(served.uses.groupOffsets().fetch(served.cluster(), "tools"))).isEmpty();
+      assertThat(value(served.uses.groupOffsets(Rights.ALL).fetch(served.cluster(), "tools")))
+          .isEmpty();
       admin.deleteConsumerGroups(Set.of("tools")).all().get();
       assertThat(admin.listGroups().all().get())
           .noneMatch(group -> group.groupId().equals("tools"));

@@ -1,9 +1,10 @@
 package io.ottla.kafka.group;
 
+import io.ottla.access.right.Rights;
 import io.ottla.broker.UseCases;
-import io.ottla.broker.administer.ControlBroker.StopMode;
-import io.ottla.broker.administer.CreateCluster;
-import io.ottla.broker.administer.CreateTopic;
+import io.ottla.broker.administer.Clusters;
+import io.ottla.broker.administer.Clusters.StopMode;
+import io.ottla.broker.administer.Topics;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.coordinate.GroupCoordinators;
@@ -60,9 +61,9 @@ final class ServedGroups implements AutoCloseable {
     server = KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1:1"), uses);
     ports = BrokerPorts.start(deployment, server::listen);
     value(
-        uses.createCluster()
+        uses.clusters()
             .create(
-                new CreateCluster.Request(
+                new Clusters.NewCluster(
                     "c1",
                     OptionalInt.of(BROKERS),
                     Optional.empty(),
@@ -89,9 +90,9 @@ final class ServedGroups implements AutoCloseable {
 
   void createTopic(String name, int partitions) {
     value(
-        uses.createTopic()
+        uses.topics()
             .create(
-                new CreateTopic.Request(
+                new Topics.NewTopic(
                     Optional.empty(),
                     name,
                     OptionalInt.of(partitions),
@@ -112,7 +113,7 @@ final class ServedGroups implements AutoCloseable {
       events.add(new Event(partition, null, value, List.of(), Event.NO_TIMESTAMP));
     }
     value(
-        uses.produceEvents()
+        uses.produceEvents(Rights.ALL)
             .produce(
                 new ProduceRequest(
                     Optional.empty(), topic, events, Duration.ofSeconds(30), Optional.empty())));
@@ -127,8 +128,8 @@ final class ServedGroups implements AutoCloseable {
             .leadership();
     if (leader.isPresent()) {
       int broker = leader.get().brokerId();
-      value(uses.controlBroker().stop("c1", broker, StopMode.CRASH));
-      value(uses.controlBroker().start("c1", broker));
+      value(uses.clusters().stopBroker("c1", broker, StopMode.CRASH));
+      value(uses.clusters().startBroker("c1", broker));
     }
   }
 

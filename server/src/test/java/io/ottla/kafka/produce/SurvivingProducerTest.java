@@ -3,9 +3,9 @@ package io.ottla.kafka.produce;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.broker.UseCases;
-import io.ottla.broker.administer.ControlBroker.StopMode;
-import io.ottla.broker.administer.CreateCluster;
-import io.ottla.broker.administer.CreateTopic;
+import io.ottla.broker.administer.Clusters;
+import io.ottla.broker.administer.Clusters.StopMode;
+import io.ottla.broker.administer.Topics;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.host.BrokerSettings;
 import io.ottla.broker.host.Deployment;
@@ -133,9 +133,9 @@ class SurvivingProducerTest {
   private ServingCluster serve(Deployment deployment, UseCases useCases) throws IOException {
     value(
         useCases
-            .createCluster()
+            .clusters()
             .create(
-                new CreateCluster.Request(
+                new Clusters.NewCluster(
                     "c1",
                     OptionalInt.of(BROKERS),
                     Optional.empty(),
@@ -144,9 +144,9 @@ class SurvivingProducerTest {
                     OptionalInt.of(0))));
     value(
         useCases
-            .createTopic()
+            .topics()
             .create(
-                new CreateTopic.Request(
+                new Topics.NewTopic(
                     Optional.empty(),
                     "survives",
                     OptionalInt.of(BROKERS),
@@ -205,11 +205,11 @@ class SurvivingProducerTest {
               .until(() -> group.replication().leadership(), Optional::isPresent)
               .orElseThrow()
               .brokerId();
-      value(useCases.controlBroker().stop("c1", leader, StopMode.CRASH));
+      value(useCases.clusters().stopBroker("c1", leader, StopMode.CRASH));
       Awaitility.await()
           .atMost(Duration.ofSeconds(60))
           .until(() -> group.replication().leadership().isPresent());
-      value(useCases.controlBroker().start("c1", leader));
+      value(useCases.clusters().startBroker("c1", leader));
     }
   }
 

@@ -129,7 +129,7 @@ class ApiRightsTest {
                 new MemoryShare(64 << 20),
                 KafkaServer.Limits.USUAL,
                 Audit.NONE),
-            cluster::useCases,
+            cluster.useCases(),
             ApiTable.ofThisServer(FirstUse.createsNothing()));
   }
 

@@ -3,11 +3,12 @@ package io.ottla.kafka.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.access.right.Rights;
 import io.ottla.broker.UseCases;
 import io.ottla.broker.administer.ClusterDescription;
 import io.ottla.broker.administer.ClusterDescription.BrokerDescription;
-import io.ottla.broker.administer.ControlBroker.StopMode;
-import io.ottla.broker.administer.CreateCluster;
+import io.ottla.broker.administer.Clusters;
+import io.ottla.broker.administer.Clusters.StopMode;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.host.BrokerSettings;
@@ -112,9 +113,9 @@ class BrokerPortsTest {
 
   private Answer<ClusterDescription> create(String name, int brokers, OptionalInt kafkaPort) {
     return useCases
-        .createCluster()
+        .clusters()
         .create(
-            new CreateCluster.Request(
+            new Clusters.NewCluster(
                 name,
                 OptionalInt.of(brokers),
                 Optional.empty(),
@@ -124,7 +125,7 @@ class BrokerPortsTest {
   }
 
   private ClusterDescription described(String name) {
-    return value(useCases.describeClusters().one(name));
+    return value(useCases.describeClusters(Rights.ALL).one(name));
   }
 
   private static <T> T value(Answer<T> answer) {
@@ -158,11 +159,11 @@ class BrokerPortsTest {
     assertThat(before).hasSize(3).allMatch(BrokerPortsTest::answers);
     assertThat(cluster.kafka()).contains("kafka.test:" + before.getFirst());
 
-    value(useCases.controlBroker().stop("c1", 2, StopMode.CRASH));
+    value(useCases.clusters().stopBroker("c1", 2, StopMode.CRASH));
     await().until(() -> !answers(before.get(1)));
     assertThat(open(described("c1"))).containsExactly(before.get(0), before.get(2));
 
-    value(useCases.controlBroker().start("c1", 2));
+    value(useCases.clusters().startBroker("c1", 2));
     await().until(() -> open(described("c1")).equals(before));
     assertThat(answers(before.get(1))).isTrue();
   }
@@ -269,7 +270,7 @@ class BrokerPortsTest {
         assertThat(admin.describeCluster().nodes().get())
             .extracting(node -> node.id() + " " + node.host() + ":" + node.port())
             .containsExactly("1 " + address);
-        value(useCases.controlBroker().stop("c1", 1, StopMode.CRASH));
+        value(useCases.clusters().stopBroker("c1", 1, StopMode.CRASH));
       }
     }
 
@@ -280,7 +281,7 @@ class BrokerPortsTest {
   void portsCanBeMovedAndClosed() {
     List<Integer> before = open(value(create("c1", 1, OptionalInt.of(KafkaPorts.ANY))));
 
-    var refused = useCases.alterCluster().alter("c1", OptionalInt.of(usual.getLocalPort()));
+    var refused = useCases.clusters().alter("c1", OptionalInt.of(usual.getLocalPort()));
     assertThat(refused)
         .isInstanceOfSatisfying(
             Answer.Refused.class,
@@ -288,12 +289,12 @@ class BrokerPortsTest {
     assertThat(open(described("c1"))).isEqualTo(before);
 
     ClusterDescription closed =
-        value(useCases.alterCluster().alter("c1", OptionalInt.of(KafkaPorts.NONE)));
+        value(useCases.clusters().alter("c1", OptionalInt.of(KafkaPorts.NONE)));
     assertThat(closed.kafka()).isEmpty();
     await().until(() -> !answers(before.getFirst()));
 
     int port = before.getFirst();
-    assertThat(open(value(useCases.alterCluster().alter("c1", OptionalInt.of(port)))))
+    assertThat(open(value(useCases.clusters().alter("c1", OptionalInt.of(port)))))
         .containsExactly(port);
     assertThat(answers(port)).isTrue();
   }
@@ -302,7 +303,7 @@ class BrokerPortsTest {
   void aDeletedClustersPortsAreClosed() {
     List<Integer> before = open(value(create("c1", 1, OptionalInt.of(KafkaPorts.ANY))));
 
-    value(useCases.deleteCluster().delete("c1"));
+    value(useCases.clusters().delete("c1"));
 
     await().until(() -> !answers(before.getFirst()));
   }

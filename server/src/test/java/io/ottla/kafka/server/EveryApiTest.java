@@ -71,7 +71,7 @@ class EveryApiTest {
     body.read(in, version);
     Principal caller = new Principal("test", rights, RateLimits.NONE, "id", Authentication.TOKEN);
     Client client =
-        new Client("test", InetAddress.getLoopbackAddress(), caller, cluster.useCases(rights));
+        new Client("test", InetAddress.getLoopbackAddress(), caller, cluster.useCases());
     Reply reply = api.handler().handle(new Call<>(version, body, cluster.seat(), client));
     if (reply instanceof Reply.Pending(Reply.Later later, _)) {
       reply = later.await();

@@ -1,9 +1,8 @@
 package io.ottla.kafka.server;
 
-import io.ottla.access.right.Rights;
 import io.ottla.broker.UseCases;
-import io.ottla.broker.administer.CreateCluster;
-import io.ottla.broker.administer.CreateTopic;
+import io.ottla.broker.administer.Clusters;
+import io.ottla.broker.administer.Topics;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.host.BrokerSettings;
 import io.ottla.broker.host.Deployment;
@@ -46,9 +45,9 @@ final class ServedCluster implements AutoCloseable {
     useCases = UseCases.of(deployment, InstantSource.system());
     value(
         useCases
-            .createCluster()
+            .clusters()
             .create(
-                new CreateCluster.Request(
+                new Clusters.NewCluster(
                     "c1",
                     OptionalInt.of(1),
                     Optional.empty(),
@@ -57,9 +56,9 @@ final class ServedCluster implements AutoCloseable {
                     OptionalInt.empty())));
     value(
         useCases
-            .createTopic()
+            .topics()
             .create(
-                new CreateTopic.Request(
+                new Topics.NewTopic(
                     Optional.empty(),
                     TOPIC,
                     OptionalInt.of(3),
@@ -76,8 +75,8 @@ final class ServedCluster implements AutoCloseable {
     return new Seat(value(deployment.cluster(Optional.of("c1"))), 1);
   }
 
-  UseCases useCases(Rights rights) {
-    return useCases.seenWith(rights);
+  UseCases useCases() {
+    return useCases;
   }
 
   private static <T> T value(Answer<T> answer) {

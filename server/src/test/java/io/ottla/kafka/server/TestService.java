@@ -45,7 +45,7 @@ final class TestService implements AutoCloseable {
         KafkaServer.start(
             new KafkaServer.Config(
                 "127.0.0.1", HTTP_URL, entrance, tls, 20_000, memory, limits, audited::offer),
-            _ -> null,
+            null,
             ApiTable.of(apis));
   }
 

@@ -5,7 +5,7 @@ import io.ottla.access.caller.Principal;
 import io.ottla.access.caller.RateLimits;
 import io.ottla.access.right.Rights;
 import io.ottla.broker.UseCases;
-import io.ottla.broker.administer.CreateCluster;
+import io.ottla.broker.administer.Clusters;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.host.BrokerSettings;
@@ -73,9 +73,9 @@ final class AskedCluster implements AutoCloseable {
     useCases = UseCases.of(deployment, InstantSource.system());
     value(
         useCases
-            .createCluster()
+            .clusters()
             .create(
-                new CreateCluster.Request(
+                new Clusters.NewCluster(
                     NAME,
                     OptionalInt.of(3),
                     Optional.empty(),
@@ -128,7 +128,7 @@ final class AskedCluster implements AutoCloseable {
             .toList();
     value(
         useCases
-            .produceEvents()
+            .produceEvents(Rights.ALL)
             .produce(
                 new ProduceRequest(
                     Optional.empty(), topic, events, Duration.ofSeconds(30), Optional.empty())));
@@ -207,11 +207,7 @@ final class AskedCluster implements AutoCloseable {
                       version,
                       (T) request,
                       new Seat(cluster(), brokerId),
-                      new Client(
-                          "test",
-                          InetAddress.getLoopbackAddress(),
-                          principal,
-                          useCases.seenWith(rights))));
+                      new Client("test", InetAddress.getLoopbackAddress(), principal, useCases)));
       return ((Reply.Ready) reply).body();
     } catch (InterruptedException e) {
       throw new AssertionError(e);

@@ -1,0 +1,192 @@
+package io.ottla.broker.administer;
+
+import io.ottla.broker.administer.ClusterDescription.BrokerDescription;
+import io.ottla.broker.answer.Answer;
+import io.ottla.broker.answer.Done;
+import io.ottla.broker.answer.Refusal;
+import io.ottla.broker.answer.RefusalCode;
+import io.ottla.broker.host.Broker;
+import io.ottla.broker.host.BrokerState;
+import io.ottla.broker.host.Cluster;
+import io.ottla.broker.host.Deployment;
+import io.ottla.broker.node.BrokerControl.Action;
+import io.ottla.broker.port.KafkaPorts;
+import io.ottla.metadata.ClusterIdentity;
+import io.ottla.metadata.Names;
+import io.ottla.metadata.TopicConfig;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+
+/**
+ * Creates, changes and deletes clusters, and stops and starts their brokers. After a restart of the
+ * process, all brokers start again. Thread-safe.
+ */
+public final class Clusters {
+  private static final int DEFAULT_PARTITIONS = 3;
+  private static final double DEFAULT_RETENTION_HOURS = 168;
+
+  private final Deployment deployment;
+
+  public Clusters(Deployment deployment) {
+    this.deployment = deployment;
+  }
+
+  /**
+   * A request to create a cluster; absent settings get their defaults.
+   *
+   * @param retentionHours the retention in hours, with fractions; -1 means for ever
+   * @param kafkaPort the first port for Kafka's clients, or one of the other choices of {@link
+   *     KafkaPorts}. If absent, the first cluster gets the usual ports
+   */
+  public record NewCluster(
+      String name,
+      OptionalInt numBrokers,
+      Optional<String> logDirectory,
+      OptionalInt partitions,
+      OptionalDouble retentionHours,
+      OptionalInt kafkaPort) {
+    /** Creates a request that says nothing of ports for Kafka's clients. */
+    public NewCluster(
+        String name,
+        OptionalInt numBrokers,
+        Optional<String> logDirectory,
+        OptionalInt partitions,
+        OptionalDouble retentionHours) {
+      this(name, numBrokers, logDirectory, partitions, retentionHours, OptionalInt.empty());
+    }
+  }
+
+  /** Creates the cluster as requested, or not at all. */
+  public Answer<ClusterDescription> create(NewCluster request) {
+    return create(request, OptionalInt.empty())
+        .then(
+            cluster -> {
+              cluster.places().awaitPorts();
+              return Answer.ok(ClusterDescriptions.of(cluster));
+            });
+  }
+
+  /**
+   * Creates the cluster as requested, or not at all.
+   *
+   * @param formerNumber the number that the cluster had, if it is restored from a backup
+   */
+  public Answer<Cluster> create(NewCluster request, OptionalInt formerNumber) {
+    int brokers = request.numBrokers().orElse(deployment.usualBrokers());
+    int mostPartitions = deployment.mostTopicPartitions();
+    int partitions = request.partitions().orElse(Math.min(DEFAULT_PARTITIONS, mostPartitions));
+    double retentionHours = request.retentionHours().orElse(DEFAULT_RETENTION_HOURS);
+    if (!Names.isClusterName(request.name())) {
+      return invalid("name", "name must match " + Names.CLUSTER_FORM);
+    }
+    if (brokers < 1 || brokers > ClusterIdentity.MAX_BROKERS) {
+      return invalid("num_brokers", "num_brokers must be 1 to " + ClusterIdentity.MAX_BROKERS);
+    }
+    Optional<Refusal> badDefault =
+        TopicRules.partitionsRefusal(partitions, mostPartitions)
+            .or(() -> TopicRules.configRefusal(TopicConfig.withRetention(retentionHours)));
+    if (badDefault.isPresent()) {
+      return Answer.refused(badDefault.get());
+    }
+    String logDirectory = request.logDirectory().orElse(request.name());
+    return deployment.createCluster(
+        new Deployment.Wanted(
+            request.name(),
+            brokers,
+            logDirectory,
+            partitions,
+            retentionHours,
+            formerNumber,
+            request.kafkaPort()));
+  }
+
+  private static Answer<Cluster> invalid(String field, String detail) {
+    return Answer.refused(Refusal.invalid(field, detail));
+  }
+
+  /**
+   * Changes a cluster, or nothing if it is refused. Waits until the ports are open.
+   *
+   * @param kafkaPort the first port, or one of the other choices of {@link KafkaPorts}; empty if
+   *     nothing is to change
+   */
+  public Answer<ClusterDescription> alter(String cluster, OptionalInt kafkaPort) {
+    return deployment
+        .alterCluster(cluster, kafkaPort)
+        .then(
+            altered -> {
+              altered.places().awaitPorts();
+              return Answer.ok(ClusterDescriptions.of(altered));
+            });
+  }
+
+  /** Deletes the cluster, and answers once its directory is removed. */
+  public Answer<Done> delete(String name) {
+    return deployment.deleteCluster(name);
+  }
+
+  /** The ways to stop a broker. */
+  public enum StopMode {
+    /** The broker first hands over its leaderships. */
+    CLEAN,
+    /** The broker stops as if its machine were lost. */
+    CRASH
+  }
+
+  /** Stops a broker; has no effect on a stopped one. */
+  public Answer<BrokerDescription> stopBroker(String cluster, int brokerId, StopMode mode) {
+    return control(
+        cluster,
+        brokerId,
+        switch (mode) {
+          case CLEAN -> Action.STOP;
+          case CRASH -> Action.CRASH;
+        });
+  }
+
+  /**
+   * Starts a broker; has no effect on a running one. The broker then catches up, or is rebuilt,
+   * without further requests.
+   */
+  public Answer<BrokerDescription> startBroker(String cluster, int brokerId) {
+    return control(cluster, brokerId, Action.START);
+  }
+
+  private Answer<BrokerDescription> control(String cluster, int brokerId, Action action) {
+    return find(cluster, brokerId)
+        .then(
+            found -> {
+              String refusal = found.cluster.control(found.broker, action);
+              return refusal.isEmpty()
+                  ? Answer.ok(
+                      ClusterDescriptions.broker(found.cluster, found.broker, after(found, action)))
+                  : Answer.refused(RefusalCode.BROKER_FAILED, refusal);
+            });
+  }
+
+  /** Returns the state of the broker now. Other nodes report it a moment later. */
+  private static BrokerState after(FoundBroker found, Action action) {
+    if (found.cluster.places().isHere(found.broker)) {
+      return found.broker.state();
+    }
+    return action == Action.START ? BrokerState.RUNNING : BrokerState.STOPPED;
+  }
+
+  private record FoundBroker(Cluster cluster, Broker broker) {}
+
+  private Answer<FoundBroker> find(String cluster, int brokerId) {
+    return deployment
+        .readyCluster(Optional.of(cluster))
+        .then(
+            found ->
+                found
+                    .broker(brokerId)
+                    .map(broker -> Answer.ok(new FoundBroker(found, broker)))
+                    .orElseGet(
+                        () ->
+                            Answer.refused(
+                                RefusalCode.BROKER_NOT_FOUND,
+                                "cluster " + cluster + " has no broker " + brokerId)));
+  }
+}

@@ -1,0 +1,411 @@
+package io.ottla.broker.administer;
+
+import io.ottla.broker.answer.Answer;
+import io.ottla.broker.answer.Done;
+import io.ottla.broker.answer.Refusal;
+import io.ottla.broker.answer.RefusalCode;
+import io.ottla.broker.host.Cluster;
+import io.ottla.broker.host.Deployment;
+import io.ottla.broker.host.UnansweredCreations;
+import io.ottla.log.batch.Compression;
+import io.ottla.metadata.CleanupPolicy;
+import io.ottla.metadata.MetadataCommand;
+import io.ottla.metadata.MetadataResult;
+import io.ottla.metadata.TimestampType;
+import io.ottla.metadata.Topic;
+import io.ottla.metadata.TopicConfig;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Creates, changes and deletes topics. Each method answers once the partitions have followed.
+ * Thread-safe.
+ *
+ * <p>All callers must share one instance, as it orders their changes and remembers their unanswered
+ * creations.
+ */
+public final class Topics {
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  private final Deployment deployment;
+  private final UnansweredCreations unanswered;
+  private final Duration timeout;
+
+  /**
+   * The changes under way, by topic. A command has all settings of its topic, so it would undo a
+   * change that was decided after it was planned. That is why changes of a topic take turns.
+   */
+  private final Map<UUID, CompletableFuture<Done>> underWay = new ConcurrentHashMap<>();
+
+  public Topics(Deployment deployment) {
+    this(deployment, new UnansweredCreations(), TIMEOUT);
+  }
+
+  /**
+   * Creates the use case with another time-out, and with the unanswered creations of other
+   * instances.
+   */
+  public Topics(Deployment deployment, UnansweredCreations unanswered, Duration timeout) {
+    this.deployment = deployment;
+    this.unanswered = unanswered;
+    this.timeout = timeout;
+  }
+
+  /**
+   * A request to create a topic. Absent settings get their defaults; those for partitions and
+   * retention come from the cluster.
+   */
+  public record NewTopic(
+      Optional<String> cluster,
+      String name,
+      OptionalInt partitions,
+      OptionalDouble retentionHours,
+      OptionalLong retentionBytes,
+      OptionalLong segmentBytes,
+      Optional<Compression> compression,
+      Optional<CleanupPolicy> cleanupPolicy,
+      OptionalInt maxRecordBytes,
+      Optional<TimestampType> timestampType) {}
+
+  /** The topic that a request would make. */
+  public record CheckedTopic(int partitions, TopicConfig config) {}
+
+  private record PlannedCreation(
+      Cluster cluster, String name, int partitions, TopicConfig config) {}
+
+  /**
+   * Creates the topic. After {@code NOT_COMMITTED} or {@code NOT_READY}, the topic may exist; after
+   * any other refusal, this request has created nothing.
+   */
+  public Answer<TopicDescription> create(NewTopic request) {
+    return planned(request).then(this::create);
+  }
+
+  /**
+   * Returns what {@link #create} would make, or the refusal that it would give before it makes
+   * anything.
+   */
+  public Answer<CheckedTopic> check(NewTopic request) {
+    return planned(request)
+        .then(
+            plan ->
+                plan.cluster().view().topic(plan.name()).isPresent()
+                    ? exists(plan.cluster(), plan.name())
+                    : Answer.ok(new CheckedTopic(plan.partitions(), plan.config())));
+  }
+
+  private Answer<PlannedCreation> planned(NewTopic request) {
+    Optional<Refusal> badName = TopicRules.nameRefusal(request.name());
+    if (badName.isPresent()) {
+      return Answer.refused(badName.get());
+    }
+    return deployment.readyCluster(request.cluster()).then(cluster -> planned(cluster, request));
+  }
+
+  private Answer<PlannedCreation> planned(Cluster cluster, NewTopic request) {
+    int partitions = request.partitions().orElse(cluster.identity().defaultPartitions());
+    TopicConfig defaults = TopicConfig.withRetention(cluster.identity().retentionHours());
+    TopicConfig config =
+        new TopicConfig(
+            request.retentionHours().orElse(defaults.retentionHours()),
+            request.retentionBytes().orElse(defaults.retentionBytes()),
+            request.segmentBytes().orElse(defaults.segmentBytes()),
+            request.compression().orElse(defaults.compression()),
+            request.cleanupPolicy().orElse(defaults.cleanupPolicy()),
+            request.maxRecordBytes().orElse(defaults.maxRecordBytes()),
+            request.timestampType().orElse(defaults.timestampType()));
+    Optional<Refusal> bad =
+        TopicRules.partitionsRefusal(partitions, deployment.mostTopicPartitions())
+            .or(() -> TopicRules.configRefusal(config))
+            .or(() -> TopicRules.codecRefusal(config.compression()));
+    if (bad.isPresent()) {
+      return Answer.refused(bad.get());
+    }
+    Optional<String> shortage = cluster.shortage();
+    return shortage.isPresent()
+        ? Answer.refused(Refusal.diskFull(shortage.get()))
+        : Answer.ok(new PlannedCreation(cluster, request.name(), partitions, config));
+  }
+
+  private Answer<TopicDescription> create(PlannedCreation plan) {
+    Cluster cluster = plan.cluster();
+    long deadlineNanos = System.nanoTime() + timeout.toNanos();
+    var command =
+        new MetadataCommand.CreateTopic(
+            UUID.randomUUID(),
+            plan.name(),
+            plan.partitions(),
+            plan.config(),
+            cluster.view().firstGroupOf(plan.name()));
+    Answer<TopicDescription> answer = submit(cluster, command, deadlineNanos);
+    if (answer instanceof Answer.Refused<?>(Refusal refusal) && refusal.code().retriable()) {
+      unanswered.add(command);
+    }
+    return answer;
+  }
+
+  private Answer<TopicDescription> submit(
+      Cluster cluster, MetadataCommand.CreateTopic command, long deadlineNanos) {
+    return cluster
+        .submit(command, timeout)
+        .then(
+            result ->
+                switch (result) {
+                  case MetadataResult.TopicCreated created ->
+                      awaitCreated(cluster, created.topic(), deadlineNanos);
+                  case MetadataResult.TopicExists exists
+                      when unanswered.contains(exists.topic().id(), command) ->
+                      awaitCreated(cluster, exists.topic(), deadlineNanos);
+                  case MetadataResult.TopicExists exists -> exists(cluster, exists.topic().name());
+                  case MetadataResult other ->
+                      throw new IllegalStateException("create topic gave " + other);
+                });
+  }
+
+  private static <T> Answer<T> exists(Cluster cluster, String name) {
+    return Answer.refused(
+        RefusalCode.TOPIC_EXISTS,
+        "cluster " + cluster.name() + " has a topic " + name + " already");
+  }
+
+  private Answer<TopicDescription> awaitCreated(Cluster cluster, Topic made, long deadlineNanos) {
+    return awaitServed(cluster, made, deadlineNanos)
+        .then(
+            topic -> {
+              unanswered.remove(topic.id());
+              return Answer.ok(TopicDescriptions.of(cluster, topic));
+            });
+  }
+
+  /** A request to change a topic; absent settings stay unchanged. */
+  public record TopicChange(
+      Optional<String> cluster,
+      String name,
+      OptionalInt partitions,
+      OptionalDouble retentionHours,
+      OptionalLong retentionBytes,
+      OptionalLong segmentBytes,
+      Optional<Compression> compression,
+      Optional<CleanupPolicy> cleanupPolicy,
+      OptionalInt maxRecordBytes,
+      Optional<TimestampType> timestampType) {
+
+    /** Returns a request that only gives the topic more partitions. */
+    public static TopicChange toPartitions(Optional<String> cluster, String name, int partitions) {
+      return new TopicChange(
+          cluster,
+          name,
+          OptionalInt.of(partitions),
+          OptionalDouble.empty(),
+          OptionalLong.empty(),
+          OptionalLong.empty(),
+          Optional.empty(),
+          Optional.empty(),
+          OptionalInt.empty(),
+          Optional.empty());
+    }
+  }
+
+  /** The settings and partitions that the topic is to get. */
+  private record PlannedChange(Cluster cluster, Topic topic, TopicConfig config, int partitions) {}
+
+  /**
+   * Changes the topic. After {@code NOT_COMMITTED} or {@code NOT_READY}, the change may have been
+   * made; after any other refusal, nothing has changed.
+   */
+  public Answer<TopicDescription> alter(TopicChange request) {
+    while (true) {
+      Answer<PlannedChange> planned = planned(request);
+      if (!(planned instanceof Answer.Ok<PlannedChange>(PlannedChange change))) {
+        return planned.then(this::submit);
+      }
+      UUID topic = change.topic().id();
+      var turn = new CompletableFuture<Done>();
+      CompletableFuture<Done> other = underWay.putIfAbsent(topic, turn);
+      if (other == null) {
+        try {
+          return planned(request).then(this::submit);
+        } finally {
+          underWay.remove(topic);
+          turn.complete(Done.DONE);
+        }
+      }
+      other.join();
+    }
+  }
+
+  /** Returns the refusal that {@link #alter} would give before it changes anything, if any. */
+  public Answer<Done> check(TopicChange request) {
+    return planned(request).then(change -> Answer.ok(Done.DONE));
+  }
+
+  private Answer<PlannedChange> planned(TopicChange request) {
+    Optional<Refusal> badName = TopicRules.nameRefusal(request.name());
+    if (badName.isPresent()) {
+      return Answer.refused(badName.get());
+    }
+    return deployment
+        .readyTopic(request.cluster(), request.name())
+        .then(found -> planned(found.cluster(), found.topic(), request));
+  }
+
+  private Answer<PlannedChange> planned(Cluster cluster, Topic topic, TopicChange request) {
+    TopicConfig before = topic.config();
+    TopicConfig config =
+        new TopicConfig(
+            request.retentionHours().orElse(before.retentionHours()),
+            request.retentionBytes().orElse(before.retentionBytes()),
+            request.segmentBytes().orElse(before.segmentBytes()),
+            request.compression().orElse(before.compression()),
+            request.cleanupPolicy().orElse(before.cleanupPolicy()),
+            request.maxRecordBytes().orElse(before.maxRecordBytes()),
+            request.timestampType().orElse(before.timestampType()));
+    int partitions = request.partitions().orElse(topic.partitions());
+    Optional<Refusal> badPartitions =
+        partitions == topic.partitions()
+            ? Optional.empty()
+            : TopicRules.partitionsRefusal(partitions, deployment.mostTopicPartitions());
+    Optional<Refusal> bad =
+        badPartitions
+            .or(() -> TopicRules.configRefusal(config))
+            .or(() -> request.compression().flatMap(TopicRules::codecRefusal));
+    if (bad.isPresent()) {
+      return Answer.refused(bad.get());
+    }
+    Optional<String> shortage = cluster.shortage();
+    if (partitions > topic.partitions() && shortage.isPresent()) {
+      return Answer.refused(Refusal.diskFull(shortage.get()));
+    }
+    return Answer.ok(new PlannedChange(cluster, topic, config, partitions));
+  }
+
+  private Answer<TopicDescription> submit(PlannedChange change) {
+    Cluster cluster = change.cluster();
+    Topic topic = change.topic();
+    long deadlineNanos = System.nanoTime() + timeout.toNanos();
+    return cluster
+        .submit(
+            new MetadataCommand.AlterTopic(
+                topic.id(),
+                change.config(),
+                change.partitions(),
+                topic.groupOfPartition().getFirst()),
+            timeout)
+        .then(
+            result ->
+                switch (result) {
+                  case MetadataResult.TopicAltered altered ->
+                      awaitConfigured(cluster, altered.topic(), deadlineNanos)
+                          .then(served -> Answer.ok(TopicDescriptions.of(cluster, served)));
+                  case MetadataResult.PartitionsShrink shrink ->
+                      Answer.refused(
+                          Refusal.of(
+                                  RefusalCode.PARTITIONS_CANNOT_SHRINK,
+                                  "topic "
+                                      + topic.name()
+                                      + " has "
+                                      + shrink.current()
+                                      + " partitions; it can only get more")
+                              .inField("partitions"));
+                  case MetadataResult.TopicUnknown unknown ->
+                      Answer.refused(
+                          RefusalCode.TOPIC_NOT_FOUND,
+                          "topic " + topic.name() + " was deleted meanwhile");
+                  case MetadataResult other ->
+                      throw new IllegalStateException("alter topic gave " + other);
+                });
+  }
+
+  /** Deletes the topic, and answers once no leader serves its partitions. */
+  public Answer<Done> delete(Optional<String> cluster, String name) {
+    Optional<Refusal> badName = TopicRules.nameRefusal(name);
+    if (badName.isPresent()) {
+      return Answer.refused(badName.get());
+    }
+    return deployment
+        .readyTopic(cluster, name)
+        .then(found -> delete(found.cluster(), found.topic()));
+  }
+
+  private Answer<Done> delete(Cluster cluster, Topic topic) {
+    long deadlineNanos = System.nanoTime() + timeout.toNanos();
+    return cluster
+        .submit(new MetadataCommand.DeleteTopic(topic.id()), timeout)
+        .then(
+            result ->
+                switch (result) {
+                  case MetadataResult.TopicDeleted deleted ->
+                      awaitGone(cluster, topic, deadlineNanos);
+                  // Another request deleted it meanwhile, or an earlier attempt of this request did
+                  // so without an answer.
+                  case MetadataResult.TopicUnknown unknown ->
+                      awaitGone(cluster, topic, deadlineNanos);
+                  case MetadataResult other ->
+                      throw new IllegalStateException("delete topic gave " + other);
+                });
+  }
+
+  private static Answer<Done> awaitGone(Cluster cluster, Topic topic, long deadlineNanos) {
+    return await(cluster, () -> cluster.upkeep().reconciler().isGone(topic), deadlineNanos)
+        ? Answer.ok(Done.DONE)
+        : Answer.refused(
+            RefusalCode.NOT_READY,
+            "topic "
+                + topic.name()
+                + " is deleted; its files go once every partition has a leader");
+  }
+
+  /**
+   * Waits until every partition of the topic can be written. Returns {@code NOT_READY} if that
+   * takes too long; the topic exists and becomes writable later.
+   */
+  private static Answer<Topic> awaitServed(Cluster cluster, Topic topic, long deadlineNanos) {
+    return await(cluster, () -> cluster.upkeep().reconciler().isServed(topic), deadlineNanos)
+        ? Answer.ok(topic)
+        : Answer.refused(
+            RefusalCode.NOT_READY,
+            "topic "
+                + topic.name()
+                + " is created, but not all of its partitions have a leader yet");
+  }
+
+  /**
+   * Waits until every partition of the topic can be written and has the topic's settings. Returns
+   * {@code NOT_READY} if that takes too long.
+   */
+  private static Answer<Topic> awaitConfigured(Cluster cluster, Topic topic, long deadlineNanos) {
+    return await(cluster, () -> cluster.upkeep().reconciler().isConfigured(topic), deadlineNanos)
+        ? Answer.ok(topic)
+        : Answer.refused(
+            RefusalCode.NOT_READY,
+            "topic "
+                + topic.name()
+                + " is changed, but not all of its partitions have a leader yet");
+  }
+
+  /** Asks for one pass of the reconciler. Later ones follow by themselves, after each change. */
+  private static boolean await(Cluster cluster, BooleanSupplier reached, long deadlineNanos) {
+    try {
+      cluster.upkeep().reconciler().nudge();
+      while (System.nanoTime() < deadlineNanos) {
+        long seen = cluster.upkeep().reconciler().passes();
+        if (reached.getAsBoolean()) {
+          return true;
+        }
+        cluster.upkeep().reconciler().awaitPassAfter(seen, deadlineNanos);
+      }
+      return reached.getAsBoolean();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
+}

@@ -1,0 +1,208 @@
+package io.ottla.broker.consumer;
+
+import io.ottla.broker.answer.Answer;
+import io.ottla.broker.answer.Done;
+import io.ottla.broker.answer.Refusal;
+import io.ottla.broker.answer.RefusalCode;
+import io.ottla.broker.coordinate.ConsumerLookup;
+import io.ottla.broker.coordinate.ConsumerLookup.FoundConsumer;
+import io.ottla.broker.coordinate.ConsumerRegistration;
+import io.ottla.broker.coordinate.GroupCoordinators;
+import io.ottla.broker.fetch.StartFrom;
+import io.ottla.broker.poll.MemberPoll;
+import io.ottla.broker.serve.ServingCluster;
+import io.ottla.broker.serve.TopicDirectory;
+import io.ottla.groups.GroupReply.MemberName;
+import io.ottla.groups.GroupReply.Membership;
+import io.ottla.groups.GroupRequest;
+import io.ottla.metadata.Topic;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Creates consumers, keeps their sessions alive, and deletes them. Thread-safe. */
+public final class Consumers {
+  /** The shortest session timeout: a second, as sessions are checked four times a second. */
+  public static final long MIN_SESSION_TIMEOUT_MS = 1_000;
+
+  /** The longest session timeout: an hour. */
+  public static final long MAX_SESSION_TIMEOUT_MS = 3_600_000;
+
+  private static final String TOPICS = "topics";
+  private static final int MAX_TOPICS = 100;
+
+  private final TopicDirectory directory;
+  private final GroupCoordinators coordinators;
+  private final ConsumerLookup consumers;
+
+  public Consumers(TopicDirectory directory, GroupCoordinators coordinators) {
+    this.directory = directory;
+    this.coordinators = coordinators;
+    this.consumers = new ConsumerLookup(directory);
+  }
+
+  /**
+   * A request to create a consumer.
+   *
+   * @param cluster the cluster; if absent, the only cluster or the only one that has the first
+   *     topic
+   * @param group the group; if absent, the consumer is alone in {@code consumer-<id>}
+   * @param settings 1 to 100 topics, each named once, and a session timeout from a second to an
+   *     hour
+   */
+  public record NewConsumer(
+      Optional<String> cluster, Optional<String> group, ConsumerSettings settings) {}
+
+  /** Creates a consumer, which joins its group at once. If it cannot, it is deleted again. */
+  public Answer<ConsumerMembership> create(NewConsumer request) {
+    Optional<Refusal> refusal =
+        badSettings(request.settings())
+            .or(() -> ConsumerRegistration.groupRefusal(request.group()));
+    return refusal.isPresent()
+        ? Answer.refused(refusal.get())
+        : cluster(request)
+            .then(cluster -> permitted(cluster, request))
+            .then(
+                cluster ->
+                    ConsumerRegistration.register(cluster, request.group(), directory.permit()))
+            .then(made -> joinOrForget(made, request.settings()));
+  }
+
+  private static Optional<Refusal> badSettings(ConsumerSettings settings) {
+    List<String> topics = settings.topics();
+    if (topics.isEmpty() || topics.size() > MAX_TOPICS) {
+      return Optional.of(
+          Refusal.invalid(TOPICS, "topics must name 1 to %d topics".formatted(MAX_TOPICS)));
+    }
+    Set<String> seen = new HashSet<>();
+    for (int i = 0; i < topics.size(); i++) {
+      if (!seen.add(topics.get(i))) {
+        return Optional.of(
+            Refusal.invalid(TOPICS, "topic " + Refusal.repeated(topics.get(i)) + " is named twice")
+                .atIndex(i));
+      }
+    }
+    long timeoutMs = settings.sessionTimeoutMs();
+    return timeoutMs < MIN_SESSION_TIMEOUT_MS || timeoutMs > MAX_SESSION_TIMEOUT_MS
+        ? Optional.of(
+            Refusal.invalid(
+                "session_timeout_ms",
+                "session_timeout_ms must be from %d to %d"
+                    .formatted(MIN_SESSION_TIMEOUT_MS, MAX_SESSION_TIMEOUT_MS)))
+        : Optional.empty();
+  }
+
+  private Answer<ServingCluster> permitted(ServingCluster cluster, NewConsumer request) {
+    return request.settings().topics().stream()
+        .flatMap(topic -> refusal(cluster, topic, request.group()).stream())
+        .findFirst()
+        .<Answer<ServingCluster>>map(Answer::refused)
+        .orElseGet(() -> Answer.ok(cluster));
+  }
+
+  private Optional<Refusal> refusal(ServingCluster cluster, String topic, Optional<String> group) {
+    return directory.permit().refusalOfTopic(cluster.name(), topic, group);
+  }
+
+  /** Returns the cluster that has all the topics. */
+  private Answer<ServingCluster> cluster(NewConsumer request) {
+    List<String> topics = request.settings().topics();
+    Answer<ServingCluster> cluster =
+        at(0, directory.topic(request.cluster(), topics.getFirst()))
+            .then(found -> Answer.ok(found.cluster()));
+    for (int i = 1; i < topics.size(); i++) {
+      int index = i;
+      cluster =
+          cluster.then(
+              one -> {
+                Answer<Topic> topic = at(index, ConsumerLookup.topic(one, topics.get(index)));
+                return topic.then(_ -> Answer.ok(one));
+              });
+    }
+    return cluster;
+  }
+
+  /** Returns the same answer; the refusal of a topic also names the topic's index. */
+  private static <T> Answer<T> at(int index, Answer<T> topic) {
+    return topic instanceof Answer.Refused<T>(Refusal refusal)
+            && refusal.code() == RefusalCode.TOPIC_NOT_FOUND
+        ? Answer.refused(refusal.inField(TOPICS).atIndex(index))
+        : topic;
+  }
+
+  private Answer<ConsumerMembership> joinOrForget(FoundConsumer made, ConsumerSettings settings) {
+    String group = made.consumer().group();
+    var join = new GroupRequest.Join(group, made.memberId(), settings.toGroups());
+    Answer<ConsumerMembership> answer =
+        coordinators
+            .of(made.cluster(), group)
+            .decide(s -> s.coordinator().join(join, s.topics(), s.nowMs()))
+            .then(granted -> begin(made, settings, granted.value()));
+    if (answer instanceof Answer.Refused<ConsumerMembership>) {
+      coordinators.forgetSoon(made);
+    }
+    return answer;
+  }
+
+  /**
+   * Finds the start offsets of a consumer that starts at the end or at a time. They are fixed at
+   * its creation and not at its first poll.
+   */
+  private Answer<ConsumerMembership> begin(
+      FoundConsumer made, ConsumerSettings settings, Membership joined) {
+    ConsumerMembership membership = ConsumerMembership.of(made, joined);
+    if (settings.from() instanceof StartFrom.Earliest) {
+      return Answer.ok(membership);
+    }
+    String group = made.consumer().group();
+    var poll =
+        new GroupRequest.Poll(
+            group,
+            made.memberId(),
+            List.of(),
+            Optional.empty(),
+            Optional.of(false),
+            0,
+            Optional.empty(),
+            0);
+    return MemberPoll.plan(made, coordinators.of(made.cluster(), group), poll)
+        .then(_ -> Answer.ok(membership));
+  }
+
+  /**
+   * Renews the consumer's session. If the session had ended, the consumer gets a new assignment.
+   */
+  public Answer<ConsumerMembership> heartbeat(long consumerId) {
+    return consumers.find(consumerId).then(this::heartbeat);
+  }
+
+  private Answer<ConsumerMembership> heartbeat(FoundConsumer found) {
+    String group = found.consumer().group();
+    var heartbeat = new GroupRequest.Heartbeat(group, found.memberId());
+    return coordinators
+        .of(found.cluster(), group)
+        .decide(s -> s.coordinator().heartbeat(heartbeat, s.topics(), s.nowMs()))
+        .then(granted -> Answer.ok(ConsumerMembership.of(found, granted.value())));
+  }
+
+  /**
+   * Removes the consumer from its group and then deletes it. In this order, a deletion that failed
+   * can be repeated. By the time of the answer, its partitions belong to other members and its
+   * waiting poll ends.
+   */
+  public Answer<Done> delete(long consumerId) {
+    return consumers
+        .find(consumerId)
+        .then(
+            found -> {
+              var member = new MemberName(found.consumer().group(), found.memberId());
+              return coordinators
+                  .leave(found.cluster(), member)
+                  .then(_ -> ConsumerRegistration.forget(found.cluster(), consumerId))
+                  // A poll between the two may have made it a member again; from now on, no poll
+                  // can.
+                  .then(_ -> coordinators.leave(found.cluster(), member));
+            });
+  }
+}

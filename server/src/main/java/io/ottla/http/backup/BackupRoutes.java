@@ -1,0 +1,145 @@
+package io.ottla.http.backup;
+
+import static io.ottla.access.right.Action.OPERATE;
+import static io.ottla.http.request.RequestHandler.orProblem;
+
+import io.ottla.broker.UseCases;
+import io.ottla.broker.answer.Answer;
+import io.ottla.broker.backup.BackupCluster;
+import io.ottla.broker.backup.ClusterBackup;
+import io.ottla.broker.backup.RestoreBackup;
+import io.ottla.broker.backup.RestoreBackup.Restored;
+import io.ottla.http.body.ArrivingBody;
+import io.ottla.http.form.Fields;
+import io.ottla.http.head.Media;
+import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.json.KnownFields;
+import io.ottla.http.problem.Problem;
+import io.ottla.http.problem.ProblemException;
+import io.ottla.http.reply.Reply;
+import io.ottla.http.request.Request;
+import io.ottla.http.request.Route;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** The routes of backups. Thread-safe. */
+public final class BackupRoutes {
+  private static final KnownFields BACKUP_FIELDS =
+      KnownFields.of(Set.of("topics", "max_bytes_per_second"));
+  private static final long LEAST_RATE = 1024;
+  private static final long DEFAULT_RATE = 64L << 20;
+  private static final KnownFields RESTORE_FIELDS =
+      KnownFields.of(Set.of("cluster", "topics", "as", "commits"));
+
+  /** The interval at which a restore checks whether its client is silent. */
+  private static final long LOOK_MS = 500;
+
+  private final UseCases use;
+
+  public BackupRoutes(UseCases use) {
+    this.use = use;
+  }
+
+  public List<Route> routes() {
+    return List.of(
+        Route.of("GET", "/cluster/{name}/backup", this::backup).needs(OPERATE),
+        Route.of(
+                "POST",
+                "/restore",
+                Map.of(Media.BYTES, new Route.Handling.OfArriving(this::restore)))
+            .needs(OPERATE));
+  }
+
+  /**
+   * {@code GET /cluster/{name}/backup}: streams a backup of a cluster, or of some of its topics.
+   */
+  private Reply backup(Request request)
+      throws InvalidJsonException, ProblemException, InterruptedException {
+    Fields fields = request.fields(BACKUP_FIELDS);
+    var wanted =
+        new BackupCluster.BackupRequest(
+            request.pathParameter(0),
+            topics(fields),
+            fields
+                .longInteger("max_bytes_per_second", LEAST_RATE, Long.MAX_VALUE)
+                .orElse(DEFAULT_RATE));
+    ClusterBackup backup = orProblem(use.backupCluster().open(wanted));
+    return Reply.archive(backup.fileName(), new BackupBody(backup));
+  }
+
+  record RestoredJson(String cluster, List<String> topics, long groups, List<String> leftOut) {}
+
+  /** {@code POST /restore}: restores topics from the backup in the body, while it arrives. */
+  private Reply restore(Request request, ArrivingBody body)
+      throws InvalidJsonException, ProblemException, InterruptedException {
+    Fields fields = request.queryFields(RESTORE_FIELDS);
+    var wanted =
+        new RestoreBackup.RestoreRequest(
+            fields.text("cluster"), topics(fields), fields.text("as"), fields.bool("commits"));
+    CompletableFuture<Answer<Restored>> answer = new CompletableFuture<>();
+    body.readBy(() -> run(wanted, body, answer));
+    Restored restored = orProblem(await(answer, body));
+    return Reply.json(
+        201,
+        new RestoredJson(
+            restored.cluster(), restored.topics(), restored.groups(), restored.leftOut()));
+  }
+
+  private void run(
+      RestoreBackup.RestoreRequest wanted,
+      ArrivingBody body,
+      CompletableFuture<Answer<Restored>> answer) {
+    try {
+      answer.complete(use.restoreBackup().restore(wanted, new BodyInput(body)));
+    } catch (IOException | RuntimeException | Error e) {
+      answer.completeExceptionally(e);
+    }
+  }
+
+  private static Answer<Restored> await(
+      CompletableFuture<Answer<Restored>> answer, ArrivingBody body)
+      throws ProblemException, InterruptedException {
+    try {
+      while (true) {
+        try {
+          return answer.get(LOOK_MS, TimeUnit.MILLISECONDS);
+        } catch (TimeoutException e) {
+          if (body.mustEnd()) {
+            throw new ProblemException(Problem.STOPPING);
+          }
+          if (body.isSilent() && !body.isWhole()) {
+            throw new ProblemException(
+                Problem.of(408, "request_timeout", "Nothing has arrived for too long."));
+          }
+        }
+      }
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof BodyInput.BodyException broken) {
+        throw new ProblemException(broken.problem());
+      }
+      throw new IllegalStateException("a restore failed", e.getCause());
+    } finally {
+      body.abandon();
+    }
+  }
+
+  /** Returns the names in the field {@code topics}; an empty list if the field was not given. */
+  private static List<String> topics(Fields fields) throws InvalidJsonException {
+    Optional<String> text = fields.text("topics");
+    if (text.isEmpty()) {
+      return List.of();
+    }
+    List<String> names = List.of(text.get().split(",", -1));
+    if (names.contains("")) {
+      throw fields.invalid("topics", "must be names of topics with commas between them");
+    }
+    return names;
+  }
+}

@@ -1,0 +1,147 @@
+package io.ottla.http.page;
+
+import static io.ottla.access.right.Action.DESCRIBE;
+
+import io.ottla.access.right.Rights;
+import io.ottla.broker.UseCases;
+import io.ottla.broker.administer.ClusterDescription;
+import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.problem.Problem;
+import io.ottla.http.problem.ProblemException;
+import io.ottla.http.reply.ContentTypes;
+import io.ottla.http.reply.Reply;
+import io.ottla.http.request.Request;
+import io.ottla.http.request.Route;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** The routes of the pages about the server and its API. Thread-safe. */
+public final class PageRoutes {
+  private static final String WHAT =
+      "This is Ottla: a replicated, partitioned log that is spoken to over plain HTTP.";
+
+  /** The paths that need no parameters, each with a description of its answer. */
+  private static final String[][] PATHS = {
+    {"/console", "all of this in a browser"},
+    {"/docs", "every request, to read about and to try"},
+    {"/openapi.yaml", "the same for programs, in OpenAPI 3.1"},
+    {"/cluster", "clusters and their brokers"},
+    {"/topic", "topics, their partitions and replicas"},
+    {"/group", "consumer groups"},
+    {"/health/ready", "whether everything is served, and what is missing"},
+  };
+
+  private static final String MORE =
+      "GET /events?topic=NAME&partition=0 reads, POST /events publishes; /docs has it all.";
+
+  /**
+   * The page runs only this server's scripts, and sends requests only to this server. Swagger UI
+   * has its pictures within its style sheet.
+   */
+  private static final String POLICY =
+      "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:;"
+          + " connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+
+  private static final Map<String, String> CONTENT_TYPES =
+      Map.of(
+          "docs.css", ContentTypes.STYLE_SHEET,
+          "docs.js", ContentTypes.SCRIPT,
+          "swagger-ui.css", ContentTypes.STYLE_SHEET,
+          "swagger-ui-bundle.js", ContentTypes.SCRIPT);
+
+  private final UseCases use;
+
+  public PageRoutes(UseCases use) {
+    this.use = use;
+  }
+
+  public List<Route> routes() {
+    return List.of(
+        Route.of("GET", "/", this::home).needs(DESCRIBE),
+        Route.of("GET", "/favicon.ico", this::icon).forAnybody().ofNode(),
+        Route.of("GET", "/openapi.yaml", this::openApi).forAnybody().ofNode(),
+        Route.of("GET", "/docs", this::docs).forAnybody().ofNode(),
+        Route.listing("/docs/{file}", this::docsFile).forAnybody().ofNode());
+  }
+
+  /**
+   * {@code GET /}: describes the server, its state and its main paths in text. Browsers get the
+   * console instead.
+   */
+  private Reply home(Request request) throws InvalidJsonException {
+    request.fields(Set.of());
+    return Reply.text(text(state(request.rights())));
+  }
+
+  private String state(Rights caller) {
+    List<String> reasons = use.readiness().reasonsNotReady();
+    List<String> names =
+        use.describeClusters(caller).all().stream().map(ClusterDescription::name).toList();
+    String served =
+        names.isEmpty()
+            ? "It has no cluster yet: POST /cluster makes one."
+            : "It serves " + String.join(", ", names) + ".";
+    return reasons.isEmpty() ? served : served + " Not ready: " + String.join("; ", reasons) + ".";
+  }
+
+  private static String text(String state) {
+    StringBuilder text = new StringBuilder(WHAT + "\n" + state + "\n\n");
+    for (String[] path : PATHS) {
+      text.append("  %-15s%s%n".formatted(path[0], path[1]));
+    }
+    return text.append("\n").append(MORE).append("\n").toString();
+  }
+
+  /** {@code GET /favicon.ico}: the icon that browsers ask for with every page. */
+  private Reply icon(Request request) throws InvalidJsonException {
+    request.fields(Set.of());
+    return Reply.image(read("icon.png"));
+  }
+
+  /** {@code GET /openapi.yaml}: the description of every route, in OpenAPI 3.1. */
+  private Reply openApi(Request request) throws InvalidJsonException {
+    request.fields(Set.of());
+    return Reply.bytes(ContentTypes.YAML, read("openapi.yaml"));
+  }
+
+  /**
+   * {@code GET /docs}: a page on which people read the description of the API and try its requests.
+   * Swagger UI makes the page in the browser. The page loads nothing from other servers.
+   */
+  private Reply docs(Request request) throws InvalidJsonException {
+    request.fields(Set.of());
+    return Reply.page(new String(read("docs.html"), StandardCharsets.UTF_8), POLICY);
+  }
+
+  /**
+   * {@code GET /docs/{file}}: a style sheet or a script of the page {@code /docs}. Files are read
+   * for each request, as few people ask for them and the largest has more than a megabyte.
+   */
+  private Reply docsFile(Request request) throws InvalidJsonException, ProblemException {
+    request.fields(Set.of());
+    String name = request.pathParameter(0);
+    String contentType = CONTENT_TYPES.get(name);
+    if (contentType == null) {
+      throw new ProblemException(
+          Problem.of(404, "route_not_found", "The page /docs has no such file."));
+    }
+    return Reply.bytes(contentType, read(name));
+  }
+
+  /** Returns the content of a file that the program contains. */
+  private static byte[] read(String name) {
+    try (InputStream in = PageRoutes.class.getResourceAsStream(name)) {
+      if (in == null) {
+        throw new IllegalStateException("the program lacks its file " + name);
+      }
+      return in.readAllBytes();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

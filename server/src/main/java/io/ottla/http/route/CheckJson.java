@@ -1,0 +1,78 @@
+package io.ottla.http.route;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import io.ottla.broker.check.CheckCursor;
+import io.ottla.broker.check.ClusterCheck;
+import io.ottla.broker.check.ClusterCheck.Damage;
+import io.ottla.broker.check.ClusterCheck.PartitionCheck;
+import java.util.List;
+import java.util.Optional;
+
+/** The result of a comparison of replicas. */
+record CheckJson(
+    String cluster,
+    boolean equal,
+    boolean complete,
+    @JsonInclude(Include.NON_ABSENT) Optional<String> cursor,
+    List<Partition> partitions) {
+
+  /** The result for the replicas of one partition. */
+  private record Partition(
+      String topic,
+      int partition,
+      List<Integer> brokers,
+      List<Integer> missing,
+      long startOffset,
+      long endOffset,
+      long comparedOffsets,
+      long comparedBytes,
+      boolean equal,
+      List<Integer> differing,
+      List<Damaged> damaged) {
+
+    static Partition of(PartitionCheck check) {
+      return new Partition(
+          check.topic(),
+          check.partition(),
+          check.brokers(),
+          check.missing(),
+          check.startOffset(),
+          check.endOffset(),
+          check.comparedOffsets(),
+          check.bytes(),
+          check.equal(),
+          check.differing(),
+          check.damaged().stream().map(Damaged::of).toList());
+    }
+  }
+
+  /** A range of a replica's bytes that is not a whole batch. */
+  private record Damaged(
+      int broker,
+      String file,
+      long positionBytes,
+      long lengthBytes,
+      long startOffset,
+      long nextOffset) {
+
+    static Damaged of(Damage damage) {
+      return new Damaged(
+          damage.broker(),
+          damage.file().toString().replace('\\', '/'),
+          damage.positionBytes(),
+          damage.lengthBytes(),
+          damage.startOffset(),
+          damage.nextOffset());
+    }
+  }
+
+  static CheckJson of(ClusterCheck check) {
+    return new CheckJson(
+        check.cluster(),
+        check.equal(),
+        check.complete(),
+        check.next().map(CheckCursor::toString),
+        check.partitions().stream().map(Partition::of).toList());
+  }
+}

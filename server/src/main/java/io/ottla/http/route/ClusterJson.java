@@ -1,0 +1,70 @@
+package io.ottla.http.route;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import io.ottla.broker.administer.ClusterDescription;
+import io.ottla.broker.administer.TopicDescription;
+import io.ottla.broker.identity.SetAsideDirectory;
+import io.ottla.http.json.JsonDocument;
+import io.ottla.metadata.TopicConfig;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/** A cluster with its brokers. The description of a single cluster has its topics, too. */
+record ClusterJson(
+    UUID clusterId,
+    String name,
+    int numBrokers,
+    int replicationFactor,
+    int toleratedFailures,
+    String logDirectory,
+    int partitions,
+    Number retentionPolicies,
+    Number retentionHours,
+    long retentionMs,
+    List<BrokerJson> brokers,
+    Optional<String> kafka,
+    Instant createdAt,
+    @JsonInclude(Include.NON_ABSENT) Optional<List<SetAside>> setAside,
+    @JsonInclude(Include.NON_ABSENT) Optional<List<Topic>> topics) {
+
+  /** A directory that was set aside from a broker's place. */
+  private record SetAside(String path, Instant since, long sizeBytes, String reason) {
+    static SetAside of(SetAsideDirectory directory) {
+      return new SetAside(
+          directory.path().toString(),
+          directory.since(),
+          directory.sizeBytes(),
+          directory.reason());
+    }
+  }
+
+  /** A topic in the description of its cluster. */
+  private record Topic(String name, List<PartitionJson> partitions) {
+    static Topic of(TopicDescription topic) {
+      return new Topic(topic.name(), PartitionJson.of(topic));
+    }
+  }
+
+  static ClusterJson of(ClusterDescription cluster) {
+    Number retentionHours = JsonDocument.number(cluster.retentionHours());
+    return new ClusterJson(
+        cluster.clusterId(),
+        cluster.name(),
+        cluster.brokers().size(),
+        cluster.replicationFactor(),
+        cluster.toleratedFailures(),
+        cluster.logDirectory(),
+        cluster.partitions(),
+        retentionHours,
+        retentionHours,
+        TopicConfig.withRetention(cluster.retentionHours()).retentionMs(),
+        cluster.brokers().stream().map(BrokerJson::of).toList(),
+        cluster.kafka(),
+        Instant.ofEpochMilli(cluster.createdAtMs()),
+        cluster.setAside().map(all -> all.stream().map(SetAside::of).toList()),
+        cluster.topics().map(all -> all.stream().map(Topic::of).toList()));
+  }
+}

@@ -1,5 +1,0 @@
-/** The routes of tokens. */
-@NullMarked
-package io.ottla.http.token;
-
-import org.jspecify.annotations.NullMarked;
