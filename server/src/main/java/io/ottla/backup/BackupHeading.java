@@ -20,9 +20,9 @@ public record BackupHeading(
     String format,
     int version,
     String createdAt,
-    Cluster cluster,
+    BackedUpCluster cluster,
     boolean wholeCluster,
-    List<Topic> topics) {
+    List<BackedUpTopic> topics) {
   /** The name of the format. */
   public static final String FORMAT = "ottla-backup";
 
@@ -38,7 +38,7 @@ public record BackupHeading(
 
   /** Creates the heading of a new backup. */
   public BackupHeading(
-      String createdAt, Cluster cluster, boolean wholeCluster, List<Topic> topics) {
+      String createdAt, BackedUpCluster cluster, boolean wholeCluster, List<BackedUpTopic> topics) {
     this(FORMAT, VERSION, createdAt, cluster, wholeCluster, topics);
   }
 
@@ -58,7 +58,7 @@ public record BackupHeading(
    * @param consumersRegistered the number of consumer ids that the cluster had given
    * @param producersRegistered the number of producer ids that the cluster had given
    */
-  public record Cluster(
+  public record BackedUpCluster(
       String name,
       int number,
       int brokers,
@@ -66,7 +66,7 @@ public record BackupHeading(
       double retentionHours,
       long consumersRegistered,
       long producersRegistered) {
-    public Cluster {
+    public BackedUpCluster {
       requireName(name);
     }
   }
@@ -76,7 +76,7 @@ public record BackupHeading(
    *
    * @param partitions the offsets of each partition, from partition 0 on
    */
-  public record Topic(
+  public record BackedUpTopic(
       String name,
       double retentionHours,
       long retentionBytes,
@@ -85,8 +85,8 @@ public record BackupHeading(
       String cleanupPolicy,
       int maxRecordBytes,
       @JacksonInject(value = BackupJson.OWN_TIMES, useInput = TRUE) String timestampType,
-      List<Range> partitions) {
-    public Topic {
+      List<BackedUpRange> partitions) {
+    public BackedUpTopic {
       partitions = List.copyOf(partitions);
       requireName(name);
       if (partitions.isEmpty()) {
@@ -101,8 +101,8 @@ public record BackupHeading(
    * @param startOffset the first offset that may be read
    * @param endOffset the next offset, exclusive end
    */
-  public record Range(long startOffset, long endOffset) {
-    public Range {
+  public record BackedUpRange(long startOffset, long endOffset) {
+    public BackedUpRange {
       if (startOffset < 0 || endOffset < startOffset) {
         throw new IllegalArgumentException(
             "no partition has the offsets %d to %d".formatted(startOffset, endOffset));

@@ -3,7 +3,7 @@ package io.ottla.backup;
 import java.util.List;
 
 /** The committed offsets of one consumer group, which are a line of a backup. Immutable. */
-public record GroupCommits(String group, List<Commit> offsets) {
+public record GroupCommits(String group, List<BackedUpCommit> offsets) {
   public GroupCommits {
     offsets = List.copyOf(offsets);
   }
@@ -14,5 +14,5 @@ public record GroupCommits(String group, List<Commit> offsets) {
    * @param offset the next offset to read, at most the partition's end in the backup
    * @param metadata the reader's own text; empty if there is none
    */
-  public record Commit(String topic, int partition, long offset, String metadata) {}
+  public record BackedUpCommit(String topic, int partition, long offset, String metadata) {}
 }

@@ -1,6 +1,6 @@
 package io.ottla.backup;
 
-import io.ottla.backup.BackupHeading.Range;
+import io.ottla.backup.BackupHeading.BackedUpRange;
 import io.ottla.log.batch.BatchFormat;
 import io.ottla.log.batch.CorruptBatchException;
 import io.ottla.log.batch.RecordBatch;
@@ -45,7 +45,7 @@ final class PartitionOrder {
       throws CorruptBatchException, DamagedBackupException {
     String directory = directoryOf(path);
     ByteBuffer bytes = ByteBuffer.wrap(content);
-    Range range = range();
+    BackedUpRange range = range();
     if (nextOffset < 0 && content.length >= BatchFormat.HEADER_BYTES) {
       // The first batch may begin before the first offset that can be read.
       nextOffset = Math.min(range.startOffset(), bytes.getLong(BatchFormat.BASE_OFFSET));
@@ -120,7 +120,7 @@ final class PartitionOrder {
     }
   }
 
-  private Range range() {
+  private BackedUpRange range() {
     return heading.topics().get(topic).partitions().get(partition);
   }
 

@@ -19,8 +19,8 @@ import io.ottla.broker.backup.RestoreBackup;
 import io.ottla.broker.check.CheckCluster;
 import io.ottla.broker.consumer.Consumers;
 import io.ottla.broker.consumer.DeleteGroup;
+import io.ottla.broker.consumer.DescribeConsumerGroups;
 import io.ottla.broker.consumer.DescribeConsumers;
-import io.ottla.broker.consumer.DescribeGroups;
 import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.fetch.DescribeVolume;
 import io.ottla.broker.fetch.FetchBatches;
@@ -204,8 +204,8 @@ public final class UseCases implements AutoCloseable {
     return new DescribeConsumers(seen(caller, DESCRIBE), coordinators);
   }
 
-  public DescribeGroups describeGroups(Rights caller) {
-    return new DescribeGroups(seen(caller, DESCRIBE), coordinators);
+  public DescribeConsumerGroups describeGroups(Rights caller) {
+    return new DescribeConsumerGroups(seen(caller, DESCRIBE), coordinators);
   }
 
   public DescribeOffsets describeOffsets(Rights caller) {

@@ -88,12 +88,12 @@ public final class Catalog implements AutoCloseable {
   }
 
   /** An operation on the open connection. */
-  private interface Work {
+  private interface CatalogOperation {
     boolean run(CatalogConnection open) throws SQLException, IOException;
   }
 
   /** Runs the operation. If the file is damaged, runs it again with a new file. */
-  private boolean attempt(Work work) throws IOException {
+  private boolean attempt(CatalogOperation work) throws IOException {
     boolean madeAnew = false;
     while (true) {
       try {

@@ -12,13 +12,14 @@ final class Transaction {
   private Transaction() {}
 
   /** The work inside a transaction. */
-  interface Work {
+  interface TransactionBody {
     /** Runs the work. */
     void run() throws SQLException;
   }
 
   /** Runs the work and the further statements, either completely or not at all. */
-  static void run(Connection connection, Work work, String... further) throws SQLException {
+  static void run(Connection connection, TransactionBody work, String... further)
+      throws SQLException {
     try (Statement statement = connection.createStatement()) {
       statement.execute("BEGIN IMMEDIATE");
       try {

@@ -1,7 +1,7 @@
 package io.ottla.groups;
 
 import io.ottla.groups.decision.Draft;
-import io.ottla.groups.decision.Topics;
+import io.ottla.groups.decision.ExistingTopics;
 import io.ottla.groups.state.Group;
 import java.util.Collection;
 import java.util.HashMap;
@@ -16,12 +16,12 @@ final class BalancedGroups {
   private final Map<String, Long> topicsVersions = new HashMap<>();
 
   /** Returns whether the group was balanced for these topics. */
-  boolean contains(String group, Topics topics) {
+  boolean contains(String group, ExistingTopics topics) {
     return Long.valueOf(topics.version()).equals(topicsVersions.get(group));
   }
 
   /** Shares out the partitions of the draft's group among its members. */
-  void balance(Draft draft, Topics topics) {
+  void balance(Draft draft, ExistingTopics topics) {
     Rebalance.run(draft, topics);
     topicsVersions.put(draft.group().name(), topics.version());
   }

@@ -4,9 +4,9 @@ import io.ottla.groups.GroupRequest.Target;
 import io.ottla.groups.Session.Position;
 import io.ottla.groups.cursor.Cursor;
 import io.ottla.groups.decision.Draft;
+import io.ottla.groups.decision.ExistingTopics;
 import io.ottla.groups.decision.GroupRefusal;
 import io.ottla.groups.decision.LogBounds;
-import io.ottla.groups.decision.Topics;
 import io.ottla.groups.state.CommittedOffset;
 import io.ottla.groups.state.Group;
 import io.ottla.groups.state.GroupRecord;
@@ -56,7 +56,7 @@ final class Commits {
    * not know them, or a partition has another owner meanwhile, or a partition has no leader.
    */
   static Optional<GroupRefusal> positionRefusal(
-      Member member, Session session, Topics topics, LogBounds bounds) {
+      Member member, Session session, ExistingTopics topics, LogBounds bounds) {
     for (Map.Entry<TopicPartition, Position> entry : session.positions().entrySet()) {
       TopicPartition partition = entry.getKey();
       if (isGone(partition, topics)) {
@@ -76,7 +76,12 @@ final class Commits {
 
   /** Commits the cursor's positions; never lowers a commit. */
   static Optional<GroupRefusal> cursor(
-      Draft draft, Member member, Cursor cursor, Topics topics, LogBounds bounds, long nowMs) {
+      Draft draft,
+      Member member,
+      Cursor cursor,
+      ExistingTopics topics,
+      LogBounds bounds,
+      long nowMs) {
     SortedMap<TopicPartition, Target> targets = new TreeMap<>();
     for (Map.Entry<TopicPartition, Cursor.Place> entry : cursor.places().entrySet()) {
       TopicPartition partition = entry.getKey();
@@ -191,7 +196,7 @@ final class Commits {
         : isWithin(partition, offset, bounds);
   }
 
-  private static boolean isGone(TopicPartition partition, Topics topics) {
+  private static boolean isGone(TopicPartition partition, ExistingTopics topics) {
     return topics.certain() && topics.withId(partition.topicId()).isEmpty();
   }
 }

@@ -4,15 +4,15 @@ import io.ottla.groups.GroupReply.MemberName;
 import io.ottla.groups.GroupReply.Membership;
 import io.ottla.groups.classic.ClassicRefusal;
 import io.ottla.groups.classic.ClassicReply;
-import io.ottla.groups.classic.ClassicReply.Done;
+import io.ottla.groups.classic.ClassicReply.Acknowledged;
 import io.ottla.groups.classic.ClassicReply.Ready;
 import io.ottla.groups.classic.ClassicRequest;
 import io.ottla.groups.decision.Decision;
 import io.ottla.groups.decision.Draft;
+import io.ottla.groups.decision.ExistingTopics;
 import io.ottla.groups.decision.GroupRoom;
 import io.ottla.groups.decision.Memberships;
 import io.ottla.groups.decision.Overlay;
-import io.ottla.groups.decision.Topics;
 import io.ottla.groups.decision.UnusedGroups;
 import io.ottla.groups.state.Group;
 import io.ottla.groups.state.GroupHeader;
@@ -71,7 +71,7 @@ public final class ConsumerCoordinator {
 
   /** Takes a member's heartbeat, by which it also joins, changes and leaves. */
   public Decision<ClassicReply<ConsumerPlace>> heartbeat(
-      ConsumerRequest request, Topics topics, long nowMs) {
+      ConsumerRequest request, ExistingTopics topics, long nowMs) {
     Draft draft = groups.draft(request.group());
     if (!isOwn(draft.group()) && request.epoch() == ConsumerRequest.JOINS) {
       if (protocols.activeRefusal(draft.group()).isPresent()) {
@@ -125,7 +125,7 @@ public final class ConsumerCoordinator {
 
   /** A pattern may stand for more topics than one record holds. */
   private boolean isTooLarge(Draft draft) {
-    return Refusals.tooLarge(draft, room).isPresent()
+    return GroupChecks.tooLarge(draft, room).isPresent()
         || !draft.records().stream().allMatch(GroupSize::fits);
   }
 
@@ -227,7 +227,7 @@ public final class ConsumerCoordinator {
   }
 
   private Decision<ClassicReply<ConsumerPlace>> leave(
-      Draft draft, ConsumerRequest request, Topics topics) {
+      Draft draft, ConsumerRequest request, ExistingTopics topics) {
     Member member = draft.group().member(request.memberId()).orElseThrow();
     boolean comesBack =
         request.epoch() == ConsumerRequest.GOES_AWAY
@@ -244,7 +244,7 @@ public final class ConsumerCoordinator {
   }
 
   /** Commits a member's offsets in partitions that it owns. */
-  public Decision<ClassicReply<Done>> commit(ClassicRequest.Commit request, long nowMs) {
+  public Decision<ClassicReply<Acknowledged>> commit(ClassicRequest.Commit request, long nowMs) {
     Draft draft = groups.draft(request.group());
     Optional<Member> member = draft.group().member(request.caller().memberId());
     if (member.isEmpty()) {
@@ -262,9 +262,9 @@ public final class ConsumerCoordinator {
         .offsets()
         .forEach((p, offset) -> records.add(new GroupRecord.OffsetSet(request.group(), p, offset)));
     draft.addAll(records);
-    return Refusals.tooLarge(draft, room).isPresent()
+    return GroupChecks.tooLarge(draft, room).isPresent()
         ? refused(ClassicRefusal.GROUP_FULL)
-        : decide(draft, new Ready<>(new Done()));
+        : decide(draft, new Ready<>(new Acknowledged()));
   }
 
   /** Returns whether a group follows this protocol and has members. */
@@ -278,7 +278,7 @@ public final class ConsumerCoordinator {
    *
    * @param ageMs gives the age of a time in the log, as far as that time is trusted
    */
-  public Decision<Done> tick(Topics topics, long nowMs, LongUnaryOperator ageMs) {
+  public Decision<Acknowledged> tick(ExistingTopics topics, long nowMs, LongUnaryOperator ageMs) {
     boolean sweeps =
         sweptAtMs == Long.MIN_VALUE
             || sweptTopics != topics.version()
@@ -314,7 +314,7 @@ public final class ConsumerCoordinator {
         records.addAll(draft.records());
       }
     }
-    return new Decision<>(records, sequence, new Decision.Granted<>(new Done()));
+    return new Decision<>(records, sequence, new Decision.Granted<>(new Acknowledged()));
   }
 
   /** Returns the time of the member's last heartbeat; empty if there was none here. */

@@ -3,12 +3,12 @@ package io.ottla.groups;
 import io.ottla.groups.GroupReply.MemberName;
 import io.ottla.groups.classic.ClassicCoordinator;
 import io.ottla.groups.classic.ClassicReply;
-import io.ottla.groups.classic.ClassicReply.Done;
+import io.ottla.groups.classic.ClassicReply.Acknowledged;
 import io.ottla.groups.classic.ClassicRequest;
 import io.ottla.groups.decision.Decision;
+import io.ottla.groups.decision.ExistingTopics;
 import io.ottla.groups.decision.GroupRoom;
 import io.ottla.groups.decision.Overlay;
-import io.ottla.groups.decision.Topics;
 import io.ottla.groups.state.GroupRecord;
 import io.ottla.groups.state.GroupView;
 import java.util.ArrayList;
@@ -57,8 +57,8 @@ public final class Coordinators {
   }
 
   /** Commits offsets of a member of one of Kafka's protocols, or of a client that is no member. */
-  public Decision<ClassicReply<Done>> commit(
-      ClassicRequest.Commit request, Topics topics, long nowMs) {
+  public Decision<ClassicReply<Acknowledged>> commit(
+      ClassicRequest.Commit request, ExistingTopics topics, long nowMs) {
     return consumer.isInUse(request.group()) && request.generation() >= 0
         ? consumer.commit(request, nowMs)
         : classic.commit(request, topics, nowMs);
@@ -83,9 +83,9 @@ public final class Coordinators {
   }
 
   /** Applies the passing of time to the groups of Kafka's protocols. */
-  public Decision<Done> tick(Topics topics, long nowMs, LongUnaryOperator ageMs) {
-    Decision<Done> first = classic.tick(topics, nowMs, ageMs);
-    Decision<Done> second = consumer.tick(topics, nowMs, ageMs);
+  public Decision<Acknowledged> tick(ExistingTopics topics, long nowMs, LongUnaryOperator ageMs) {
+    Decision<Acknowledged> first = classic.tick(topics, nowMs, ageMs);
+    Decision<Acknowledged> second = consumer.tick(topics, nowMs, ageMs);
     List<GroupRecord> records = new ArrayList<>(first.records());
     records.addAll(second.records());
     long sequence = Math.max(first.sequence(), second.sequence());

@@ -7,15 +7,15 @@ import io.ottla.groups.GroupReply.Forgotten;
 import io.ottla.groups.GroupReply.MemberName;
 import io.ottla.groups.GroupReply.Membership;
 import io.ottla.groups.GroupReply.PollPlan;
-import io.ottla.groups.Sessions.Before;
+import io.ottla.groups.Sessions.EarlierSession;
 import io.ottla.groups.decision.Decision;
 import io.ottla.groups.decision.Draft;
+import io.ottla.groups.decision.ExistingTopics;
 import io.ottla.groups.decision.GroupRefusal;
 import io.ottla.groups.decision.GroupRoom;
 import io.ottla.groups.decision.LogBounds;
 import io.ottla.groups.decision.Memberships;
 import io.ottla.groups.decision.Overlay;
-import io.ottla.groups.decision.Topics;
 import io.ottla.groups.state.Group;
 import io.ottla.groups.state.GroupRecord;
 import io.ottla.groups.state.GroupView;
@@ -112,13 +112,13 @@ public final class GroupCoordinator {
   }
 
   /** Adds a member, or changes its subscription. */
-  public Decision<Membership> join(GroupRequest.Join request, Topics topics, long nowMs) {
+  public Decision<Membership> join(GroupRequest.Join request, ExistingTopics topics, long nowMs) {
     Draft draft = protocols.draft(request.group(), nowMs);
-    Optional<GroupRefusal> refusal = Refusals.otherProtocol(draft.group());
+    Optional<GroupRefusal> refusal = GroupChecks.otherProtocol(draft.group());
     if (refusal.isPresent()) {
       return Decision.denied(refusal.get());
     }
-    Before before = sessions.before(request.group(), request.memberId());
+    EarlierSession before = sessions.before(request.group(), request.memberId());
     Session session = sessions.of(draft.group(), request.memberId(), nowMs);
     Memberships.create(draft, nowMs);
     Member member =
@@ -127,7 +127,7 @@ public final class GroupCoordinator {
             .member(request.memberId())
             .orElse(Member.joining(request.memberId(), request.subscription(), nowMs));
     enter(draft, member.withSubscription(request.subscription()), topics, nowMs);
-    refusal = Refusals.tooLarge(draft, room);
+    refusal = GroupChecks.tooLarge(draft, room);
     if (refusal.isPresent()) {
       return deny(before, refusal.get());
     }
@@ -137,14 +137,14 @@ public final class GroupCoordinator {
 
   /** Begins a member's poll, which ends the member's older poll. */
   public Decision<PollPlan> poll(
-      GroupRequest.Poll request, Topics topics, LogBounds bounds, long nowMs) {
+      GroupRequest.Poll request, ExistingTopics topics, LogBounds bounds, long nowMs) {
     Draft draft = protocols.draft(request.group(), nowMs);
     Optional<Member> known = draft.group().member(request.memberId());
-    Optional<GroupRefusal> refusal = Refusals.pollRefusal(draft.group(), known, request);
+    Optional<GroupRefusal> refusal = GroupChecks.pollRefusal(draft.group(), known, request);
     if (refusal.isPresent()) {
       return Decision.denied(refusal.get());
     }
-    Before before = sessions.before(request.group(), request.memberId());
+    EarlierSession before = sessions.before(request.group(), request.memberId());
     Session session = sessions.of(draft.group(), request.memberId(), nowMs);
     Member member =
         known.orElseGet(
@@ -172,7 +172,7 @@ public final class GroupCoordinator {
       member = member.withSubscription(member.subscription().to(request.topics()));
     }
     enter(draft, Memberships.without(member, going), topics, nowMs);
-    refusal = wantsMore ? Refusals.tooLarge(draft, room) : Optional.empty();
+    refusal = wantsMore ? GroupChecks.tooLarge(draft, room) : Optional.empty();
     if (refusal.isPresent()) {
       return deny(before, refusal.get());
     }
@@ -193,9 +193,9 @@ public final class GroupCoordinator {
     Optional<Member> member = draft.group().member(plan.memberId());
     Optional<Session> session = sessions.newest(plan);
     if (member.isEmpty() || session.isEmpty()) {
-      return Decision.denied(Refusals.ended(plan, member));
+      return Decision.denied(GroupChecks.ended(plan, member));
     }
-    Before before = sessions.before(plan.group(), plan.memberId());
+    EarlierSession before = sessions.before(plan.group(), plan.memberId());
     Polls.start(draft, member.get(), session.get(), plan, offsets, bounds, nowMs);
     PollPlan begun = Polls.plan(draft.group(), member.get(), session.get(), plan.pollId());
     return decide(draft, begun, List.of(before));
@@ -221,7 +221,7 @@ public final class GroupCoordinator {
     Optional<Member> member = group.member(plan.memberId());
     Optional<Session> session = sessions.newest(plan);
     if (member.isEmpty() || session.isEmpty()) {
-      return Decision.denied(Refusals.ended(plan, member));
+      return Decision.denied(GroupChecks.ended(plan, member));
     }
     // An answer describes only the applied state, since decisions may still be refused.
     Group told = groups.applied(plan.group());
@@ -244,9 +244,10 @@ public final class GroupCoordinator {
   }
 
   /** Keeps a member's session alive. */
-  public Decision<Membership> heartbeat(GroupRequest.Heartbeat request, Topics topics, long nowMs) {
+  public Decision<Membership> heartbeat(
+      GroupRequest.Heartbeat request, ExistingTopics topics, long nowMs) {
     Draft draft = groups.draft(request.group());
-    Optional<GroupRefusal> refusal = Refusals.notAMember(draft.group(), request.memberId());
+    Optional<GroupRefusal> refusal = GroupChecks.notAMember(draft.group(), request.memberId());
     if (refusal.isPresent()) {
       return Decision.denied(refusal.get());
     }
@@ -256,23 +257,23 @@ public final class GroupCoordinator {
   }
 
   /** Removes a member that leaves. */
-  public Decision<Done> leave(GroupRequest.Leave request, Topics topics) {
+  public Decision<Done> leave(GroupRequest.Leave request, ExistingTopics topics) {
     Draft draft = groups.draft(request.group());
-    Optional<GroupRefusal> refusal = Refusals.notAMember(draft.group(), request.memberId());
+    Optional<GroupRefusal> refusal = GroupChecks.notAMember(draft.group(), request.memberId());
     if (refusal.isPresent()) {
       return Decision.denied(refusal.get());
     }
     Memberships.remove(draft, request.memberId());
     balanced.balance(draft, topics);
-    Before ended = sessions.end(request.group(), request.memberId());
+    EarlierSession ended = sessions.end(request.group(), request.memberId());
     return decide(draft, new Done(), List.of(ended));
   }
 
   /** Commits the events that the member has received so far. */
   public Decision<Committed> commit(
-      GroupRequest.CommitPosition request, Topics topics, LogBounds bounds, long nowMs) {
+      GroupRequest.CommitPosition request, ExistingTopics topics, LogBounds bounds, long nowMs) {
     Draft draft = groups.draft(request.group());
-    Optional<GroupRefusal> refusal = Refusals.notAMember(draft.group(), request.memberId());
+    Optional<GroupRefusal> refusal = GroupChecks.notAMember(draft.group(), request.memberId());
     if (refusal.isPresent()) {
       return Decision.denied(refusal.get());
     }
@@ -289,10 +290,10 @@ public final class GroupCoordinator {
 
   /** Commits up to the answer that contained the cursor. */
   public Decision<Committed> commit(
-      GroupRequest.CommitCursor request, Topics topics, LogBounds bounds, long nowMs) {
+      GroupRequest.CommitCursor request, ExistingTopics topics, LogBounds bounds, long nowMs) {
     Draft draft = groups.draft(request.group());
     Optional<GroupRefusal> refusal =
-        Refusals.notAMember(draft.group(), request.memberId())
+        GroupChecks.notAMember(draft.group(), request.memberId())
             .or(() -> Polls.cursorRefusal(draft.group(), request.cursor(), request.memberId()));
     if (refusal.isPresent()) {
       return Decision.denied(refusal.get());
@@ -310,10 +311,10 @@ public final class GroupCoordinator {
       GroupRequest.CommitOffsets request, LogBounds bounds, long nowMs) {
     Draft draft = groups.draft(request.group());
     Optional<GroupRefusal> refusal =
-        Refusals.notAMember(draft.group(), request.memberId())
+        GroupChecks.notAMember(draft.group(), request.memberId())
             .or(
                 () ->
-                    Refusals.notOwned(
+                    GroupChecks.notOwned(
                         draft.group(), request.memberId(), request.offsets().keySet()));
     if (refusal.isPresent()) {
       return Decision.denied(refusal.get());
@@ -321,7 +322,7 @@ public final class GroupCoordinator {
     sessions.of(draft.group(), request.memberId(), nowMs).touch(nowMs);
     refusal =
         Commits.exactly(draft, request.offsets(), bounds, nowMs)
-            .or(() -> Refusals.tooLarge(draft, room));
+            .or(() -> GroupChecks.tooLarge(draft, room));
     return refusal.isPresent()
         ? Decision.denied(refusal.get())
         : decide(draft, Commits.committed(draft.group(), request.offsets().keySet()));
@@ -331,10 +332,10 @@ public final class GroupCoordinator {
   public Decision<Done> seek(GroupRequest.Seek request, LogBounds bounds, long nowMs) {
     Draft draft = groups.draft(request.group());
     Optional<GroupRefusal> refusal =
-        Refusals.notAMember(draft.group(), request.memberId())
+        GroupChecks.notAMember(draft.group(), request.memberId())
             .or(
                 () ->
-                    Refusals.notOwned(
+                    GroupChecks.notOwned(
                         draft.group(), request.memberId(), request.offsets().keySet()));
     for (Map.Entry<TopicPartition, Long> entry : request.offsets().entrySet()) {
       refusal = refusal.or(() -> Commits.isCommittable(entry.getKey(), entry.getValue(), bounds));
@@ -343,7 +344,7 @@ public final class GroupCoordinator {
       return Decision.denied(refusal.get());
     }
     Member member = draft.group().member(request.memberId()).orElseThrow();
-    Before before = sessions.before(request.group(), member.id());
+    EarlierSession before = sessions.before(request.group(), member.id());
     Session session = sessions.of(draft.group(), member.id(), nowMs);
     session.touch(nowMs);
     sessions.supersedePoll(session);
@@ -364,7 +365,7 @@ public final class GroupCoordinator {
     Memberships.create(draft, nowMs);
     refusal =
         Commits.exactly(draft, request.offsets(), bounds, nowMs)
-            .or(() -> Refusals.tooLarge(draft, room));
+            .or(() -> GroupChecks.tooLarge(draft, room));
     if (refusal.isPresent()) {
       return Decision.denied(refusal.get());
     }
@@ -383,7 +384,7 @@ public final class GroupCoordinator {
       return Decision.denied(refusal.get());
     }
     List<MemberName> members = ProtocolChange.ownMembers(draft.group());
-    List<Before> ended = sessions.endAll(draft.group());
+    List<EarlierSession> ended = sessions.endAll(draft.group());
     Memberships.removeAll(draft);
     return decide(draft, new Forgotten(members), ended);
   }
@@ -397,7 +398,7 @@ public final class GroupCoordinator {
    * @param ageMs gives the age of a time in the log, as far as that time is trusted
    */
   public Decision<Forgotten> tick(
-      Topics topics, long nowMs, boolean crowded, LongUnaryOperator ageMs) {
+      ExistingTopics topics, long nowMs, boolean crowded, LongUnaryOperator ageMs) {
     Forgetting forgetting = new Forgetting(sessions, crowded, ageMs);
     if (sweptTopics != topics.version() || nowMs - sweptAtMs > SWEEP_EVERY_MS) {
       sweptTopics = topics.version();
@@ -408,9 +409,9 @@ public final class GroupCoordinator {
   }
 
   /** Runs the slow tick, which checks every group, even those without requests. */
-  private Decision<Forgotten> sweep(Topics topics, long nowMs, Forgetting forgetting) {
+  private Decision<Forgotten> sweep(ExistingTopics topics, long nowMs, Forgetting forgetting) {
     List<Group> all = new ArrayList<>(groups.groups());
-    all.removeIf(group -> Refusals.otherProtocol(group).isPresent());
+    all.removeIf(group -> GroupChecks.otherProtocol(group).isPresent());
     balanced.keepOnly(all);
     for (Group group : all) {
       group.members().values().stream()
@@ -421,14 +422,14 @@ public final class GroupCoordinator {
   }
 
   private Decision<Forgotten> pass(
-      List<Group> passed, Topics topics, long nowMs, Forgetting forgetting) {
+      List<Group> passed, ExistingTopics topics, long nowMs, Forgetting forgetting) {
     List<GroupRecord> records = new ArrayList<>();
     List<MemberName> forgotten = new ArrayList<>();
     long sequence = 0;
     for (Group group : passed) {
       Draft draft = new Draft(group);
       forgetting.lookAtEmpty(draft, nowMs);
-      List<Before> ended = new ArrayList<>();
+      List<EarlierSession> ended = new ArrayList<>();
       for (Member member : group.members().values()) {
         if (member.active() && sessions.isOver(group, member.id(), nowMs)) {
           draft.put(member.withActive(false, nowMs));
@@ -461,7 +462,7 @@ public final class GroupCoordinator {
   }
 
   /** Puts the member into the group as active, and balances the group if that changed anything. */
-  private void enter(Draft draft, Member member, Topics topics, long nowMs) {
+  private void enter(Draft draft, Member member, ExistingTopics topics, long nowMs) {
     Member alive = member.active() ? member : member.withActive(true, nowMs);
     if (!draft.group().member(alive.id()).equals(Optional.of(alive))) {
       draft.put(alive);
@@ -472,7 +473,7 @@ public final class GroupCoordinator {
   }
 
   /** Refuses a request, and restores the member's session. */
-  private <T> Decision<T> deny(Before before, GroupRefusal refusal) {
+  private <T> Decision<T> deny(EarlierSession before, GroupRefusal refusal) {
     balanced.forget(before.group());
     sessions.undo(before);
     return Decision.denied(refusal);
@@ -483,7 +484,7 @@ public final class GroupCoordinator {
   }
 
   /** Decides, and notes the earlier state of the sessions that the decision has changed. */
-  private <T> Decision<T> decide(Draft draft, T value, List<Before> before) {
+  private <T> Decision<T> decide(Draft draft, T value, List<EarlierSession> before) {
     Decision<T> decision = decide(draft, value);
     sessions.changed(before, decision.sequence());
     return decision;

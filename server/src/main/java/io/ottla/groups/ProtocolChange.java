@@ -20,7 +20,7 @@ record ProtocolChange(Overlay groups, Predicate<String> inOtherUse) {
   /** Begins a decision for which a group that nobody uses changes to Ottla's own protocol. */
   Draft draft(String name, long nowMs) {
     Draft draft = groups.draft(name);
-    if (Refusals.otherProtocol(draft.group()).isPresent()
+    if (GroupChecks.otherProtocol(draft.group()).isPresent()
         && activeRefusal(draft.group()).isEmpty()) {
       Memberships.takeOver(draft, GroupHeader.OTTLA, nowMs);
     }
@@ -36,8 +36,8 @@ record ProtocolChange(Overlay groups, Predicate<String> inOtherUse) {
       return Optional.of(new GroupRefusal.GroupActive());
     }
     return group.header().filter(header -> !header.isKnown()).isPresent()
-        ? Refusals.otherProtocol(group)
-        : Refusals.active(group);
+        ? GroupChecks.otherProtocol(group)
+        : GroupChecks.active(group);
   }
 
   /** Returns the names of the group's members that follow Ottla's own protocol. */

@@ -1,9 +1,9 @@
 package io.ottla.groups;
 
 import io.ottla.groups.decision.Draft;
+import io.ottla.groups.decision.ExistingTopics;
+import io.ottla.groups.decision.ExistingTopics.TopicLayout;
 import io.ottla.groups.decision.Memberships;
-import io.ottla.groups.decision.Topics;
-import io.ottla.groups.decision.Topics.TopicLayout;
 import io.ottla.groups.state.Group;
 import io.ottla.groups.state.GroupHeader;
 import io.ottla.groups.state.GroupRecord;
@@ -34,7 +34,7 @@ import java.util.UUID;
 final class Rebalance {
   private final Group before;
   private final Set<String> followed;
-  private final Topics topics;
+  private final ExistingTopics topics;
   private final SortedMap<UUID, GroupTopic> known;
   private final int nextGeneration;
 
@@ -42,7 +42,7 @@ final class Rebalance {
    * @param followed the topic names to which members had already subscribed. If a topic is new to
    *     the group but its name is one of these, it was created since
    */
-  private Rebalance(Group before, Set<String> followed, Topics topics) {
+  private Rebalance(Group before, Set<String> followed, ExistingTopics topics) {
     this.before = before;
     this.followed = followed;
     this.topics = topics;
@@ -51,7 +51,7 @@ final class Rebalance {
   }
 
   /** Adds the necessary changes to the draft; none if the group is balanced. */
-  static void run(Draft draft, Topics topics) {
+  static void run(Draft draft, ExistingTopics topics) {
     if (draft.group().header().isPresent()) {
       Set<String> followed = new HashSet<>();
       draft.before().members().values().stream()

@@ -29,7 +29,7 @@ final class Sessions {
    * The changes by decisions that are not known to be applied. Those of one group are in the order
    * of the decisions.
    */
-  private final List<Change> changes = new ArrayList<>();
+  private final List<SessionChange> changes = new ArrayList<>();
 
   private long appliedUpTo;
 
@@ -40,11 +40,11 @@ final class Sessions {
   private long polls;
 
   /** A member's session as it was before a decision; empty if there was none. */
-  record Before(String group, String memberId, Optional<Was> was) {}
+  record EarlierSession(String group, String memberId, Optional<Was> was) {}
 
   record Was(Session session, Session.Snapshot snapshot) {}
 
-  private record Change(Before before, long sequence) {}
+  private record SessionChange(EarlierSession before, long sequence) {}
 
   /** Returns the member's session; begins one if there is none. */
   Session of(Group group, String memberId, long nowMs) {
@@ -58,13 +58,14 @@ final class Sessions {
   }
 
   /** Returns the present state of the member's session. */
-  Before before(String group, String memberId) {
-    return new Before(group, memberId, find(group, memberId).map(s -> new Was(s, s.snapshot())));
+  EarlierSession before(String group, String memberId) {
+    return new EarlierSession(
+        group, memberId, find(group, memberId).map(s -> new Was(s, s.snapshot())));
   }
 
   /** Ends the member's session; returns its last state. */
-  Before end(String group, String memberId) {
-    Before ended = before(group, memberId);
+  EarlierSession end(String group, String memberId) {
+    EarlierSession ended = before(group, memberId);
     remove(group, memberId);
     return ended;
   }
@@ -79,7 +80,7 @@ final class Sessions {
   }
 
   /** Ends the sessions of the group's members; returns their last states. */
-  List<Before> endAll(Group group) {
+  List<EarlierSession> endAll(Group group) {
     return group.members().keySet().stream().map(id -> end(group.name(), id)).toList();
   }
 
@@ -173,12 +174,12 @@ final class Sessions {
    * Notes that a decision changed these sessions. The sequence is 0 when the decision waits for
    * nothing.
    */
-  void changed(List<Before> before, long sequence) {
+  void changed(List<EarlierSession> before, long sequence) {
     if (sequence == 0) {
       return;
     }
-    for (Before old : before) {
-      changes.add(new Change(old, sequence));
+    for (EarlierSession old : before) {
+      changes.add(new SessionChange(old, sequence));
       find(old.group(), old.memberId()).ifPresent(session -> session.restOn(sequence));
     }
   }
@@ -211,7 +212,7 @@ final class Sessions {
   }
 
   /** Restores the member's session to an earlier state. */
-  void undo(Before before) {
+  void undo(EarlierSession before) {
     if (before.was().isEmpty()) {
       remove(before.group(), before.memberId());
       return;

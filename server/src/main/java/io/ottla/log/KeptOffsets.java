@@ -65,8 +65,8 @@ public final class KeptOffsets {
   }
 
   /** Returns a cursor over the offsets from {@code firstOffset} on. The cursor has one owner. */
-  Cursor from(long firstOffset) {
-    return new Cursor(bytes(), firstOffset);
+  OffsetScan from(long firstOffset) {
+    return new OffsetScan(bytes(), firstOffset);
   }
 
   @Override
@@ -85,12 +85,12 @@ public final class KeptOffsets {
   }
 
   /** Answers for ascending offsets, in one pass over the runs. */
-  static final class Cursor {
+  static final class OffsetScan {
     private final ByteBuffer in;
     private long runNextOffset;
     private boolean keeps;
 
-    private Cursor(ByteBuffer in, long firstOffset) {
+    private OffsetScan(ByteBuffer in, long firstOffset) {
       this.in = in;
       this.runNextOffset = firstOffset;
     }

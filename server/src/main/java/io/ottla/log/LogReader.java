@@ -27,7 +27,7 @@ public final class LogReader {
    *
    * @param maxBytes the most bytes to return, but at least one batch is returned
    * @param target the memory for the batches; a repaired batch may come in other memory
-   * @throws ReadTarget.FullException if the target has no memory for the read
+   * @throws ReadTarget.TargetFullException if the target has no memory for the read
    * @throws CorruptBatchException if the batch is damaged and cannot be repaired; the message names
    *     the file and the offset
    */
@@ -48,7 +48,7 @@ public final class LogReader {
         ByteBuffer batches = read(segment, offset, maxBytes, target);
         end = log.endOffset();
         return new ReadResult.Batches(published(batches, end), end);
-      } catch (ReadTarget.FullException e) {
+      } catch (ReadTarget.TargetFullException e) {
         throw e;
       } catch (IOException e) {
         if (offset >= log.startOffset() && log.currentSegments().contains(segment)) {

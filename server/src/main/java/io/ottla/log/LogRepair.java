@@ -61,7 +61,7 @@ public final class LogRepair {
   private volatile BatchCopies copies = BatchCopies.NONE;
 
   /** The outcome of a repair. */
-  enum Outcome {
+  enum RepairOutcome {
     /** At least the first damaged batch is whole again. */
     REPAIRED,
     /** There was no damage. */
@@ -72,7 +72,7 @@ public final class LogRepair {
 
   /** An operation that reads a segment. */
   @FunctionalInterface
-  interface Reading<T> {
+  interface SegmentRead<T> {
     T read() throws IOException;
   }
 
@@ -256,7 +256,7 @@ public final class LogRepair {
    * @throws CorruptBatchException for damage that remains, or if repaired bytes are still read as
    *     damaged
    */
-  <T> T reading(Segment segment, long mostBytes, Reading<T> reading) throws IOException {
+  <T> T reading(Segment segment, long mostBytes, SegmentRead<T> reading) throws IOException {
     Set<Long> met = new HashSet<>();
     long leftBytes = mostBytes;
     boolean wasWhole = false;
@@ -278,7 +278,7 @@ public final class LogRepair {
         if (!again) {
           throw e;
         }
-        wasWhole = repair.outcome == Outcome.WHOLE;
+        wasWhole = repair.outcome == RepairOutcome.WHOLE;
       }
     }
   }
@@ -300,7 +300,7 @@ public final class LogRepair {
   }
 
   /** The outcome of a repair, and the number of repaired bytes. Immutable. */
-  private record Repair(Outcome outcome, long bytes) {}
+  private record Repair(RepairOutcome outcome, long bytes) {}
 
   /** Repairs the damage between the index entry before a position and the position, inclusive. */
   private Repair repair(Segment segment, long positionBytes, long mostBytes) throws IOException {
@@ -312,8 +312,8 @@ public final class LogRepair {
         bytes += whole.positionBytes - range.place().positionBytes();
       }
     }
-    Outcome without = damage.isEmpty() ? Outcome.WHOLE : Outcome.NO_COPY;
-    return new Repair(bytes > 0 ? Outcome.REPAIRED : without, bytes);
+    RepairOutcome without = damage.isEmpty() ? RepairOutcome.WHOLE : RepairOutcome.NO_COPY;
+    return new Repair(bytes > 0 ? RepairOutcome.REPAIRED : without, bytes);
   }
 
   /** Repairs a damaged range to its end; returns false if some damage remains. */
@@ -395,7 +395,7 @@ public final class LogRepair {
   }
 
   private Point copyInto(Segment segment, DamagedRange range, long mostBytes) throws IOException {
-    BatchSurvey.Bounds bounds = segment.bounds();
+    BatchSurvey.SurveyBounds bounds = segment.bounds();
     long startBytes = range.place().positionBytes();
     long endBytes = startBytes + range.lengthBytes();
     long at = startBytes;

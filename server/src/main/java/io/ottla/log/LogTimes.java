@@ -19,7 +19,7 @@ public final class LogTimes {
 
   /** A look at one segment. */
   @FunctionalInterface
-  private interface Look<T> {
+  private interface SegmentLookup<T> {
     Optional<T> at(SegmentTimes segment, long startOffset) throws IOException;
   }
 
@@ -92,13 +92,13 @@ public final class LogTimes {
         });
   }
 
-  private OptionalLong firstOffset(long timestampMs, Look<Long> look) throws IOException {
+  private OptionalLong firstOffset(long timestampMs, SegmentLookup<Long> look) throws IOException {
     Optional<Long> found = first(timestampMs, look);
     return found.isPresent() ? OptionalLong.of(found.get()) : OptionalLong.empty();
   }
 
   /** Returns the first answer of a segment that reaches the time. */
-  private <T> Optional<T> first(long timestampMs, Look<T> look) throws IOException {
+  private <T> Optional<T> first(long timestampMs, SegmentLookup<T> look) throws IOException {
     while (true) {
       List<Segment> current = log.currentSegments();
       try {
@@ -112,7 +112,7 @@ public final class LogTimes {
     }
   }
 
-  private <T> Optional<T> first(List<Segment> current, long timestampMs, Look<T> look)
+  private <T> Optional<T> first(List<Segment> current, long timestampMs, SegmentLookup<T> look)
       throws IOException {
     for (Segment segment : current) {
       long start = log.startOffset();

@@ -42,7 +42,7 @@ final class SegmentRewriter {
   private static final int READ_BYTES = 1 << 20;
 
   private final Segment target;
-  private final KeptOffsets.Cursor kept;
+  private final KeptOffsets.OffsetScan kept;
   private final RecordBatchBuilder builder;
   private final LogRepair repair;
   private final EpochHistory epochs;
@@ -81,7 +81,7 @@ final class SegmentRewriter {
       }
       flush(sources.getLast().nextOffset());
       return true;
-    } catch (FullException e) {
+    } catch (SegmentFullException e) {
       return false;
     }
   }
@@ -158,7 +158,7 @@ final class SegmentRewriter {
   private void write(ByteBuffer batch, long nextOffset) throws IOException {
     if (batch.remaining() > BatchFormat.MAX_BATCH_BYTES
         || target.summary().sizeBytes() + batch.remaining() > Integer.MAX_VALUE) {
-      throw new FullException();
+      throw new SegmentFullException();
     }
     target.append(batch, batch.remaining(), 0);
     batchBaseOffset = nextOffset;
@@ -168,7 +168,7 @@ final class SegmentRewriter {
    * Signals that the target is full: positions in a segment have 32 bits, and batches have a
    * maximum size.
    */
-  private static final class FullException extends IOException {
+  private static final class SegmentFullException extends IOException {
     private static final long serialVersionUID = 1L;
   }
 }

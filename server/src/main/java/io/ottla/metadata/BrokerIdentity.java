@@ -12,7 +12,7 @@ import java.util.Objects;
 public record BrokerIdentity(int id, String host, int port, long createdAtMs) {
   public BrokerIdentity {
     Objects.requireNonNull(host, "host");
-    Range.check("broker id", id, 1, ClusterIdentity.MAX_BROKERS);
-    Range.check("port", port, 0, 65_535);
+    Arguments.check("broker id", id, 1, ClusterIdentity.MAX_BROKERS);
+    Arguments.check("port", port, 0, 65_535);
   }
 }

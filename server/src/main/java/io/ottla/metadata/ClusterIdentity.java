@@ -36,11 +36,11 @@ public record ClusterIdentity(
     Objects.requireNonNull(clusterId, "clusterId");
     Objects.requireNonNull(logDirectory, "logDirectory");
     Objects.requireNonNull(offsetsTopicId, "offsetsTopicId");
-    Range.check("cluster number", number, 0, MAX_NUMBER);
-    Range.check("default partitions", defaultPartitions, 1, Topic.MAX_PARTITIONS);
-    Range.checkRetentionHours(retentionHours);
+    Arguments.check("cluster number", number, 0, MAX_NUMBER);
+    Arguments.check("default partitions", defaultPartitions, 1, Topic.MAX_PARTITIONS);
+    Arguments.checkRetentionHours(retentionHours);
     brokers = List.copyOf(brokers);
-    Range.check("number of brokers", brokers.size(), 1, MAX_BROKERS);
+    Arguments.check("number of brokers", brokers.size(), 1, MAX_BROKERS);
     if (!Names.isClusterName(name)) {
       throw new IllegalArgumentException("not a cluster name: " + name);
     }

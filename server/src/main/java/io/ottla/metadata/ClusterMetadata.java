@@ -71,7 +71,7 @@ public final class ClusterMetadata implements ReplicatedState {
           "entry " + entry.index() + " after " + before.appliedIndex() + " was applied");
     }
     MetadataCommand command = MetadataCodec.decodeCommand(entry.payload());
-    Step step = apply(before, command, entry.appendTimeMs());
+    Transition step = apply(before, command, entry.appendTimeMs());
     publish(step.view.at(entry.index()));
     return step.result;
   }
@@ -81,14 +81,14 @@ public final class ClusterMetadata implements ReplicatedState {
     onChange.accept(newView);
   }
 
-  private record Step(ClusterView view, MetadataResult result) {}
+  private record Transition(ClusterView view, MetadataResult result) {}
 
-  private static Step apply(ClusterView view, MetadataCommand command, long nowMs) {
+  private static Transition apply(ClusterView view, MetadataCommand command, long nowMs) {
     if (command instanceof InitializeCluster initialize) {
       return initialize(view, initialize.identity(), nowMs);
     }
     if (view.identity().isEmpty()) {
-      return new Step(view, new MetadataResult.NotInitialized());
+      return new Transition(view, new MetadataResult.NotInitialized());
     }
     ClusterIdentity identity = view.identity().get();
     return switch (command) {
@@ -98,30 +98,31 @@ public final class ClusterMetadata implements ReplicatedState {
       case DeleteTopic delete -> deleteTopic(view, delete);
       case RegisterConsumer register -> registerConsumer(view, identity, register, nowMs);
       case ForgetConsumer forget ->
-          new Step(view.withoutConsumer(forget.id()), new MetadataResult.ConsumerForgotten());
+          new Transition(view.withoutConsumer(forget.id()), new MetadataResult.ConsumerForgotten());
       case RegisterProducer register -> registerProducer(view, identity, register, nowMs);
       case AllocateProducerIds allocate -> allocateProducerIds(view, identity, allocate.count());
       case ExpireProducers expire ->
-          new Step(view.withoutProducers(expire.ids()), new MetadataResult.ProducersExpired());
+          new Transition(
+              view.withoutProducers(expire.ids()), new MetadataResult.ProducersExpired());
       case BeginRestore begin ->
-          new Step(view.withRestoring(begin.topics()), new MetadataResult.RestoreBegun());
+          new Transition(view.withRestoring(begin.topics()), new MetadataResult.RestoreBegun());
       case FinishRestore finish -> finishRestore(view, finish.topicIds());
       case AbandonRestore abandon ->
-          new Step(
+          new Transition(
               view.restoring(abandon.topicId()).isPresent() ? view.withRestoring(List.of()) : view,
               new MetadataResult.RestoreAbandoned());
       case RestoreTopics restore -> restoreTopics(view, restore.topics());
       case MetadataCommand.PutTopics put -> putTopics(view, put.topics());
       case SkipIds skip ->
-          new Step(
+          new Transition(
               view.with(view.counters().atLeast(skip.consumers(), skip.producers())),
               new MetadataResult.IdsSkipped());
     };
   }
 
-  private static Step initialize(ClusterView view, ClusterIdentity identity, long nowMs) {
+  private static Transition initialize(ClusterView view, ClusterIdentity identity, long nowMs) {
     if (view.identity().isPresent()) {
-      return new Step(view, new MetadataResult.Initialized(view.identity().get()));
+      return new Transition(view, new MetadataResult.Initialized(view.identity().get()));
     }
     List<Integer> everyGroup = new ArrayList<>();
     for (int group = 1; group <= identity.dataGroups(); group++) {
@@ -134,15 +135,16 @@ public final class ClusterMetadata implements ReplicatedState {
             everyGroup,
             TopicConfig.ofConsumerOffsets(),
             nowMs);
-    return new Step(view.with(identity).with(offsets), new MetadataResult.Initialized(identity));
+    return new Transition(
+        view.with(identity).with(offsets), new MetadataResult.Initialized(identity));
   }
 
-  private static Step createTopic(
+  private static Transition createTopic(
       ClusterView view, ClusterIdentity identity, CreateTopic command, long nowMs) {
     Optional<Topic> inTheWay = view.topic(command.name()).or(() -> view.topic(command.id()));
     if (inTheWay.isPresent()) {
       Topic topic = inTheWay.get();
-      return new Step(
+      return new Transition(
           view,
           isSame(topic, command.id(), command.name())
               ? new MetadataResult.TopicCreated(topic)
@@ -150,7 +152,7 @@ public final class ClusterMetadata implements ReplicatedState {
     }
     List<Integer> groups = place(view, identity, command.firstGroup(), 0, command.partitions());
     Topic topic = new Topic(command.id(), command.name(), groups, command.config(), nowMs);
-    return new Step(
+    return new Transition(
         view.with(topic).with(view.counters().placed(command.partitions())),
         new MetadataResult.TopicCreated(topic));
   }
@@ -159,18 +161,18 @@ public final class ClusterMetadata implements ReplicatedState {
     return topic.id().equals(id) && topic.name().equals(name);
   }
 
-  private static Step finishRestore(ClusterView view, List<UUID> ids) {
+  private static Transition finishRestore(ClusterView view, List<UUID> ids) {
     if (ids.stream().anyMatch(id -> view.topic(id).isPresent())) {
-      return new Step(view, new MetadataResult.TopicsRestored());
+      return new Transition(view, new MetadataResult.TopicsRestored());
     }
     List<Topic> topics = ids.stream().flatMap(id -> view.restoring(id).stream()).toList();
     if (topics.isEmpty() || topics.size() < ids.size()) {
-      return new Step(view, new MetadataResult.RestoreAbandoned());
+      return new Transition(view, new MetadataResult.RestoreAbandoned());
     }
     return restoreTopics(view.withRestoring(List.of()), topics);
   }
 
-  private static Step restoreTopics(ClusterView view, List<Topic> topics) {
+  private static Transition restoreTopics(ClusterView view, List<Topic> topics) {
     ClusterView after = view;
     int partitions = 0;
     for (Topic topic : topics) {
@@ -180,71 +182,72 @@ public final class ClusterMetadata implements ReplicatedState {
         after = after.with(topic);
         partitions += topic.partitions();
       } else if (!isSame(inTheWay.get(), topic.id(), topic.name())) {
-        return new Step(view, new MetadataResult.TopicExists(inTheWay.get()));
+        return new Transition(view, new MetadataResult.TopicExists(inTheWay.get()));
       }
     }
-    return new Step(
+    return new Transition(
         after.with(view.counters().placed(partitions)), new MetadataResult.TopicsRestored());
   }
 
-  private static Step putTopics(ClusterView view, List<Topic> topics) {
+  private static Transition putTopics(ClusterView view, List<Topic> topics) {
     ClusterView after = view;
     for (Topic topic : topics) {
       Optional<Topic> other = after.topic(topic.name()).filter(old -> !old.id().equals(topic.id()));
       after = other.map(after::without).orElse(after).with(topic);
     }
-    return new Step(after, new MetadataResult.TopicsRestored());
+    return new Transition(after, new MetadataResult.TopicsRestored());
   }
 
-  private static Step alterTopic(ClusterView view, ClusterIdentity identity, AlterTopic command) {
+  private static Transition alterTopic(
+      ClusterView view, ClusterIdentity identity, AlterTopic command) {
     Optional<Topic> found = view.topic(command.id());
     if (found.isEmpty()) {
-      return new Step(view, new MetadataResult.TopicUnknown());
+      return new Transition(view, new MetadataResult.TopicUnknown());
     }
     Topic topic = found.get();
     if (topic.internal()) {
-      return new Step(view, new MetadataResult.TopicInternal(topic));
+      return new Transition(view, new MetadataResult.TopicInternal(topic));
     }
     int more = command.partitions() - topic.partitions();
     if (more < 0) {
-      return new Step(view, new MetadataResult.PartitionsShrink(topic.partitions()));
+      return new Transition(view, new MetadataResult.PartitionsShrink(topic.partitions()));
     }
     List<Integer> groups = new ArrayList<>(topic.groupOfPartition());
     groups.addAll(
         place(view, identity, command.firstGroup(), topic.partitions(), command.partitions()));
     Topic altered =
         new Topic(topic.id(), topic.name(), groups, command.config(), topic.createdAtMs());
-    return new Step(
+    return new Transition(
         view.with(altered).with(view.counters().placed(more)),
         new MetadataResult.TopicAltered(altered));
   }
 
-  private static Step deleteTopic(ClusterView view, DeleteTopic command) {
+  private static Transition deleteTopic(ClusterView view, DeleteTopic command) {
     Optional<Topic> found = view.topic(command.id());
     if (found.isEmpty()) {
-      return new Step(view, new MetadataResult.TopicUnknown());
+      return new Transition(view, new MetadataResult.TopicUnknown());
     }
     Topic topic = found.get();
     return topic.internal()
-        ? new Step(view, new MetadataResult.TopicInternal(topic))
-        : new Step(view.without(topic), new MetadataResult.TopicDeleted(topic));
+        ? new Transition(view, new MetadataResult.TopicInternal(topic))
+        : new Transition(view.without(topic), new MetadataResult.TopicDeleted(topic));
   }
 
-  private static Step registerConsumer(
+  private static Transition registerConsumer(
       ClusterView view, ClusterIdentity identity, RegisterConsumer command, long nowMs) {
     ClusterView.Counters counters = view.counters().consumerRegistered();
     long id = identity.idOf(counters.consumersRegistered());
     Consumer consumer = new Consumer(id, command.group().orElse("consumer-" + id), nowMs);
-    return new Step(
+    return new Transition(
         view.with(consumer).with(counters), new MetadataResult.ConsumerRegistered(consumer));
   }
 
-  private static Step registerProducer(
+  private static Transition registerProducer(
       ClusterView view, ClusterIdentity identity, RegisterProducer command, long nowMs) {
     ClusterView.Counters counters = view.counters().producerRegistered();
     Producer producer =
         new Producer(identity.idOf(counters.producersRegistered()), command.name(), nowMs);
-    return new Step(
+    return new Transition(
         view.with(producer).with(counters), new MetadataResult.ProducerRegistered(producer));
   }
 
@@ -252,12 +255,13 @@ public final class ClusterMetadata implements ReplicatedState {
    * Reserves ids. The bound is that of {@link SkipIds}, by which a restored cluster leaves out the
    * ids of the old one.
    */
-  private static Step allocateProducerIds(ClusterView view, ClusterIdentity identity, int count) {
+  private static Transition allocateProducerIds(
+      ClusterView view, ClusterIdentity identity, int count) {
     long given = view.counters().producersRegistered();
     if (given + count > Integer.MAX_VALUE) {
-      return new Step(view, new MetadataResult.ProducerIdsExhausted());
+      return new Transition(view, new MetadataResult.ProducerIdsExhausted());
     }
-    return new Step(
+    return new Transition(
         view.with(view.counters().atLeast(0, given + count)),
         new MetadataResult.ProducerIdsAllocated(identity.idOf(given + 1)));
   }
@@ -277,13 +281,13 @@ public final class ClusterMetadata implements ReplicatedState {
 
   @Override
   public Capture capture() {
-    return new ViewCapture(view);
+    return new MetadataCapture(view);
   }
 
   /**
    * A captured view. It is immutable, so no copy is needed; the checkpoint thread makes the bytes.
    */
-  private record ViewCapture(ClusterView view) implements Capture {
+  private record MetadataCapture(ClusterView view) implements Capture {
     @Override
     public void force() {}
 

@@ -21,14 +21,14 @@ public final class ClusterView {
           0,
           Optional.empty(),
           new Counters(0, 0, 0),
-          new Topics(TreePMap.empty(), TreePMap.empty(), TreePMap.empty(), TreePMap.empty()),
+          new TopicIndex(TreePMap.empty(), TreePMap.empty(), TreePMap.empty(), TreePMap.empty()),
           TreePMap.empty(),
           TreePMap.empty());
 
   private final long appliedIndex;
   private final Optional<ClusterIdentity> identity;
   private final Counters counters;
-  private final Topics topics;
+  private final TopicIndex topics;
   private final TreePMap<Long, Consumer> consumers;
   private final TreePMap<Long, Producer> producers;
 
@@ -36,7 +36,7 @@ public final class ClusterView {
       long appliedIndex,
       Optional<ClusterIdentity> identity,
       Counters counters,
-      Topics topics,
+      TopicIndex topics,
       TreePMap<Long, Consumer> consumers,
       TreePMap<Long, Producer> producers) {
     this.appliedIndex = appliedIndex;
@@ -69,21 +69,21 @@ public final class ClusterView {
     }
   }
 
-  private record Topics(
+  private record TopicIndex(
       TreePMap<String, Topic> byName,
       TreePMap<UUID, Topic> byId,
       TreePMap<UUID, Topic> restoring,
       TreePMap<String, DeletedTopic> deleted) {
-    Topics with(Topic topic) {
-      return new Topics(
+    TopicIndex with(Topic topic) {
+      return new TopicIndex(
           byName.plus(topic.name(), topic), byId.plus(topic.id(), topic), restoring, deleted);
     }
 
-    Topics without(Topic topic) {
-      return new Topics(byName.minus(topic.name()), byId.minus(topic.id()), restoring, deleted);
+    TopicIndex without(Topic topic) {
+      return new TopicIndex(byName.minus(topic.name()), byId.minus(topic.id()), restoring, deleted);
     }
 
-    Topics with(DeletedTopic topic) {
+    TopicIndex with(DeletedTopic topic) {
       TreePMap<String, DeletedTopic> more = deleted.plus(topic.name(), topic);
       if (more.size() > DeletedTopic.MOST) {
         more =
@@ -91,7 +91,7 @@ public final class ClusterView {
                 Collections.min(more.values(), Comparator.comparingLong(DeletedTopic::index))
                     .name());
       }
-      return new Topics(byName, byId, restoring, more);
+      return new TopicIndex(byName, byId, restoring, more);
     }
   }
 
@@ -230,7 +230,7 @@ public final class ClusterView {
     return with(topics.without(topic).with(deleted));
   }
 
-  private ClusterView with(Topics newTopics) {
+  private ClusterView with(TopicIndex newTopics) {
     return new ClusterView(appliedIndex, identity, counters, newTopics, consumers, producers);
   }
 
@@ -239,7 +239,7 @@ public final class ClusterView {
     for (Topic topic : restoring) {
       byId = byId.plus(topic.id(), topic);
     }
-    return with(new Topics(topics.byName, topics.byId, byId, topics.deleted));
+    return with(new TopicIndex(topics.byName, topics.byId, byId, topics.deleted));
   }
 
   ClusterView with(Consumer consumer) {

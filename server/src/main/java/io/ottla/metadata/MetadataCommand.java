@@ -70,10 +70,10 @@ public sealed interface MetadataCommand {
     }
 
     public CreateTopic {
-      Range.check("first group", firstGroup, Topic.ANY_GROUP, Short.MAX_VALUE);
+      Arguments.check("first group", firstGroup, Topic.ANY_GROUP, Short.MAX_VALUE);
       Objects.requireNonNull(id, "id");
       config.check();
-      Range.check("partitions", partitions, 1, Topic.MAX_PARTITIONS);
+      Arguments.check("partitions", partitions, 1, Topic.MAX_PARTITIONS);
       if (!Names.isTopicName(name) || Names.isInternal(name)) {
         throw new IllegalArgumentException("not the name of a user's topic: " + name);
       }
@@ -98,10 +98,10 @@ public sealed interface MetadataCommand {
     }
 
     public AlterTopic {
-      Range.check("first group", firstGroup, Topic.ANY_GROUP, Short.MAX_VALUE);
+      Arguments.check("first group", firstGroup, Topic.ANY_GROUP, Short.MAX_VALUE);
       Objects.requireNonNull(id, "id");
       config.check();
-      Range.check("partitions", partitions, 1, Topic.MAX_PARTITIONS);
+      Arguments.check("partitions", partitions, 1, Topic.MAX_PARTITIONS);
     }
   }
 
@@ -153,7 +153,7 @@ public sealed interface MetadataCommand {
     public static final int MOST = 1_000;
 
     public AllocateProducerIds {
-      Range.check("producer ids", count, 1, MOST);
+      Arguments.check("producer ids", count, 1, MOST);
     }
   }
 
@@ -227,8 +227,8 @@ public sealed interface MetadataCommand {
    */
   record SkipIds(long consumers, long producers) implements MetadataCommand {
     public SkipIds {
-      Range.check("consumer ids", consumers, 0, Integer.MAX_VALUE);
-      Range.check("producer ids", producers, 0, Integer.MAX_VALUE);
+      Arguments.check("consumer ids", consumers, 0, Integer.MAX_VALUE);
+      Arguments.check("producer ids", producers, 0, Integer.MAX_VALUE);
     }
   }
 }

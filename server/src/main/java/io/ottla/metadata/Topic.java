@@ -23,7 +23,7 @@ public record Topic(
     Objects.requireNonNull(id, "id");
     config.check();
     groupOfPartition = List.copyOf(groupOfPartition);
-    Range.check("partitions", groupOfPartition.size(), 1, MAX_PARTITIONS);
+    Arguments.check("partitions", groupOfPartition.size(), 1, MAX_PARTITIONS);
     if (!Names.isTopicName(name)) {
       throw new IllegalArgumentException("not a topic name: " + name);
     }

@@ -114,10 +114,10 @@ public record TopicConfig(
    * topics whose retention is below a millisecond, which earlier builds allowed.
    */
   void check() {
-    Range.checkRetentionHours(retentionHours);
-    Range.check("retention bytes", retentionBytes, -1, Long.MAX_VALUE);
-    Range.check("segment bytes", segmentBytes, MIN_SEGMENT_BYTES, MAX_SEGMENT_BYTES);
-    Range.check("largest record", maxRecordBytes, 1, MAX_MAX_RECORD_BYTES);
+    Arguments.checkRetentionHours(retentionHours);
+    Arguments.check("retention bytes", retentionBytes, -1, Long.MAX_VALUE);
+    Arguments.check("segment bytes", segmentBytes, MIN_SEGMENT_BYTES, MAX_SEGMENT_BYTES);
+    Arguments.check("largest record", maxRecordBytes, 1, MAX_MAX_RECORD_BYTES);
   }
 
   /** Returns the default configuration with this retention. */

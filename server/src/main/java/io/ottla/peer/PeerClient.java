@@ -36,14 +36,14 @@ public final class PeerClient implements AutoCloseable {
   private final String service;
   private final Slowness slowness = new Slowness(1);
   private final Deque<PeerConnection> idle = new ArrayDeque<>();
-  private @Nullable Opening opening;
+  private @Nullable ConnectAttempt opening;
   private volatile boolean closed;
 
   /** The time before which no connection for calls is tried, as the last one was refused. */
   private volatile long restsUntilNanos = System.nanoTime();
 
   /** One try to make a connection for calls. The client's monitor guards its field. */
-  private static final class Opening {
+  private static final class ConnectAttempt {
     @Nullable IOException failure;
   }
 
@@ -88,7 +88,7 @@ public final class PeerClient implements AutoCloseable {
       Frame answer = connection.call(request, limit(limit));
       slowness.answered(begunNanos, System.nanoTime());
       return answer;
-    } catch (RefusedException | SocketTimeoutException e) {
+    } catch (CallRefusedException | SocketTimeoutException e) {
       throw e;
     } catch (IOException e) {
       closeIdle();
@@ -111,7 +111,7 @@ public final class PeerClient implements AutoCloseable {
         throw new SocketTimeoutException(
             "no connection to " + service + " within " + limit.toMillis() + " ms");
       }
-      Opening awaited = opening == null ? beginOpening() : opening;
+      ConnectAttempt awaited = opening == null ? beginOpening() : opening;
       try {
         TimeUnit.NANOSECONDS.timedWait(this, leftNanos);
       } catch (InterruptedException e) {
@@ -125,20 +125,20 @@ public final class PeerClient implements AutoCloseable {
     return idle.removeFirst();
   }
 
-  private synchronized Opening beginOpening() {
-    Opening begun = new Opening();
+  private synchronized ConnectAttempt beginOpening() {
+    ConnectAttempt begun = new ConnectAttempt();
     Thread.ofVirtual().name("peer-connect").start(() -> open(begun));
     opening = begun;
     return begun;
   }
 
-  private void open(Opening own) {
+  private void open(ConnectAttempt own) {
     LockSupport.parkNanos(restsUntilNanos - System.nanoTime());
     long begunNanos = System.nanoTime();
     IOException failure = null;
     try {
       keep(connect(() -> !closed));
-    } catch (RefusedException e) {
+    } catch (CallRefusedException e) {
       // A node that is starting must not spend all its time on handshakes that it refuses.
       restsUntilNanos = System.nanoTime() + (System.nanoTime() - begunNanos);
       failure = e;

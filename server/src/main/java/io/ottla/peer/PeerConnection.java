@@ -18,8 +18,8 @@ import java.util.function.BooleanSupplier;
  * <h2>Failure</h2>
  *
  * If {@link #open} fails, no byte of any call was sent. If {@link #call} fails with a {@link
- * RefusedException}, the connection goes on. After any other failure it is closed, and the other
- * node may or may not have done what was asked.
+ * CallRefusedException}, the connection goes on. After any other failure it is closed, and the
+ * other node may or may not have done what was asked.
  */
 public final class PeerConnection implements AutoCloseable {
   /** The longest time for a handshake and a hello, at both ends. A busy machine needs seconds. */
@@ -103,13 +103,13 @@ public final class PeerConnection implements AutoCloseable {
   /**
    * Sends a request and waits for its answer.
    *
-   * @throws RefusedException if the other node answers that it will not
+   * @throws CallRefusedException if the other node answers that it will not
    */
   public Frame call(Frame request, Duration limit) throws IOException {
     Deadline deadline = Deadline.start(plain, limit);
     try (deadline) {
       return exchange(request);
-    } catch (RefusedException e) {
+    } catch (CallRefusedException e) {
       throw e;
     } catch (IOException e) {
       Sockets.close(plain);
@@ -121,7 +121,7 @@ public final class PeerConnection implements AutoCloseable {
     request.write(out);
     Frame answer = Frame.read(in, ANSWER_LIMIT_BYTES);
     if (answer.kind() == Frame.REFUSAL) {
-      throw new RefusedException(answer.text());
+      throw new CallRefusedException(answer.text());
     }
     if (answer.kind() != request.kind()) {
       throw new IOException("answer of kind " + answer.kind() + " to a " + request.kind());

@@ -52,7 +52,7 @@ public final class PeerServer implements AutoCloseable {
   /** The service of each connection that has said hello. */
   private final Map<Socket, String> serving = new ConcurrentHashMap<>();
 
-  private final Refusals refusals = new Refusals();
+  private final RefusalLog refusals = new RefusalLog();
   private final LongAdder receivedBytes = new LongAdder();
   private final LongAdder sentBytes = new LongAdder();
 

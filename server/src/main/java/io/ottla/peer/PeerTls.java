@@ -38,12 +38,12 @@ public final class PeerTls {
 
   private final PeerFiles files;
   private final AtomicLong lookedNanos = new AtomicLong(System.nanoTime());
-  private volatile Loaded loaded;
+  private volatile LoadedFiles loaded;
 
   /** The files' content, with the times at which the files had changed. */
-  private record Loaded(CertifiedKey own, SSLContext context, List<FileTime> changedAt) {}
+  private record LoadedFiles(CertifiedKey own, SSLContext context, List<FileTime> changedAt) {}
 
-  private PeerTls(PeerFiles files, Loaded loaded) {
+  private PeerTls(PeerFiles files, LoadedFiles loaded) {
     this.files = files;
     this.loaded = loaded;
   }
@@ -54,14 +54,15 @@ public final class PeerTls {
    * @throws IOException if a file is missing or is not right; the message says which and why
    */
   public static PeerTls open(PeerFiles files) throws IOException {
-    Loaded first = load(files, null);
+    LoadedFiles first = load(files, null);
     if (first.own().until().isBefore(Instant.now())) {
       LOG.warn("the certificate among peers has expired: until={}", first.own().until());
     }
     return new PeerTls(files, first);
   }
 
-  private static Loaded load(PeerFiles files, @Nullable CertifiedKey present) throws IOException {
+  private static LoadedFiles load(PeerFiles files, @Nullable CertifiedKey present)
+      throws IOException {
     List<FileTime> changedAt = files.changedAt();
     CertifiedKey own = CertifiedKey.read(files.certificate(), files.key());
     own.requireNoWorseThan(present, Instant.now());
@@ -81,7 +82,7 @@ public final class PeerTls {
       trust.init(authorities);
       SSLContext context = SSLContext.getInstance("TLS");
       context.init(identity.getKeyManagers(), trust.getTrustManagers(), null);
-      return new Loaded(own, context, changedAt);
+      return new LoadedFiles(own, context, changedAt);
     } catch (GeneralSecurityException e) {
       throw new IOException("the node's certificates cannot be used: " + e.getMessage(), e);
     }
@@ -103,7 +104,7 @@ public final class PeerTls {
   }
 
   /** Returns what is used now. The one caller that finds a second gone by looks at the files. */
-  private Loaded current() {
+  private LoadedFiles current() {
     long looked = lookedNanos.get();
     long now = System.nanoTime();
     if (now - looked >= LOOK_EVERY_NANOS && lookedNanos.compareAndSet(looked, now)) {

@@ -21,12 +21,12 @@ public final class Slowness {
   private final int inARow;
 
   /** The last slow answers since a quick one, the oldest first. Replaced under the monitor. */
-  private volatile List<Answer> row = List.of();
+  private volatile List<AnswerTime> row = List.of();
 
   /** The quickest answer of each full row, dated at the row's end. Replaced under the monitor. */
-  private volatile List<Answer> counted = List.of();
+  private volatile List<AnswerTime> counted = List.of();
 
-  private record Answer(long tookNanos, long atNanos) {
+  private record AnswerTime(long tookNanos, long atNanos) {
     boolean counts(long nowNanos) {
       return nowNanos - atNanos < COUNTS_NANOS;
     }
@@ -49,14 +49,14 @@ public final class Slowness {
   }
 
   private synchronized void answeredSlowly(long begunNanos, long nowNanos) {
-    List<Answer> next = new ArrayList<>(row);
+    List<AnswerTime> next = new ArrayList<>(row);
     next.removeIf(answer -> !answer.counts(nowNanos) || answer.atNanos() - begunNanos > 0);
-    next.add(new Answer(nowNanos - begunNanos, nowNanos));
+    next.add(new AnswerTime(nowNanos - begunNanos, nowNanos));
     if (next.size() == inARow) {
-      long quickestNanos = next.stream().mapToLong(Answer::tookNanos).min().orElseThrow();
-      List<Answer> all = new ArrayList<>(counted);
+      long quickestNanos = next.stream().mapToLong(AnswerTime::tookNanos).min().orElseThrow();
+      List<AnswerTime> all = new ArrayList<>(counted);
       all.removeIf(answer -> answer.tookNanos() <= quickestNanos || !answer.counts(nowNanos));
-      all.add(new Answer(quickestNanos, nowNanos));
+      all.add(new AnswerTime(quickestNanos, nowNanos));
       counted = all;
       next.removeFirst();
     }
@@ -65,7 +65,7 @@ public final class Slowness {
 
   /** Returns the longest time that all answers of a row have taken; zero if no row was slow. */
   public Duration at(long nowNanos) {
-    for (Answer answer : counted) { // the slowest is the first
+    for (AnswerTime answer : counted) { // the slowest is the first
       if (answer.counts(nowNanos)) {
         return Duration.ofNanos(answer.tookNanos());
       }

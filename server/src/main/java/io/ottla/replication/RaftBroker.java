@@ -87,7 +87,7 @@ public final class RaftBroker implements AutoCloseable {
     this.stateOfGroup = stateOfGroup;
     this.onFailed = onFailed;
     this.chores = new Chores(config.brokerId(), e -> fail("checkpoint failed", e));
-    this.rebuilds = new ReplicaRebuilds(config, new Home());
+    this.rebuilds = new ReplicaRebuilds(config, new OwnerOfRebuilds());
     this.link = new LocalLink(this, config, hosted, rebuilds, keeper);
   }
 
@@ -312,7 +312,7 @@ public final class RaftBroker implements AutoCloseable {
   }
 
   /** The functions of this broker that a rebuild needs. */
-  private final class Home implements ReplicaRebuilds.Home {
+  private final class OwnerOfRebuilds implements ReplicaRebuilds.ReplicaOwner {
     @Override
     public Unhosted unhost(GroupSpec spec) throws IOException {
       VoteGuard votes = config.network().votes();

@@ -1,6 +1,6 @@
 package io.ottla.replication;
 
-import io.ottla.replication.Watchdog.Work;
+import io.ottla.replication.Watchdog.WatchedWork;
 import io.ottla.replication.group.LostElectionException;
 import io.ottla.replication.network.ClusterNetwork;
 import io.ottla.replication.network.ElectionTimes;
@@ -97,8 +97,8 @@ public final class StallWatch implements AutoCloseable {
     watchdog.start();
   }
 
-  private List<Work> works() {
-    List<Work> works = new ArrayList<>();
+  private List<WatchedWork> works() {
+    List<WatchedWork> works = new ArrayList<>();
     for (HostedReplica each : hosted) {
       GroupReplica replica = each.replica();
       works.add(work(replica, "apply", replica.pulse()::applyStep));
@@ -109,7 +109,7 @@ public final class StallWatch implements AutoCloseable {
       works.add(following(replica));
     }
     works.add(
-        new Work(
+        new WatchedWork(
             chores,
             "checkpoint or chore",
             chores::step,
@@ -120,9 +120,9 @@ public final class StallWatch implements AutoCloseable {
     return works;
   }
 
-  private Work work(GroupReplica replica, String what, Supplier<OptionalLong> step) {
+  private WatchedWork work(GroupReplica replica, String what, Supplier<OptionalLong> step) {
     String name = what + " of group " + replica.spec().number();
-    return new Work(
+    return new WatchedWork(
         new Key(replica, what),
         name,
         step,
@@ -134,9 +134,9 @@ public final class StallWatch implements AutoCloseable {
    * Watches the election of a candidate. A candidate asks for votes after each time-out, even if
    * nobody answers, unless its election has died.
    */
-  private Work election(GroupReplica replica) {
+  private WatchedWork election(GroupReplica replica) {
     int group = replica.spec().number();
-    return new Work(
+    return new WatchedWork(
         new Key(replica, "election"),
         "election of group " + group,
         replica.pulse()::electionStep,
@@ -149,10 +149,10 @@ public final class StallWatch implements AutoCloseable {
   }
 
   /** Watches the applied index of a replica that is not in step. A rebuild speaks for itself. */
-  private Work following(GroupReplica replica) {
+  private WatchedWork following(GroupReplica replica) {
     int group = replica.spec().number();
     Following now = Following.of(replica, network);
-    return new Work(
+    return new WatchedWork(
         new Key(replica, FOLLOWING),
         FOLLOWING + " of group " + group,
         () ->

@@ -38,11 +38,11 @@ final class Watchdog implements AutoCloseable {
 
   private final int brokerId;
   private final long everyNanos;
-  private final Supplier<List<Work>> works;
+  private final Supplier<List<WatchedWork>> works;
   private final Runnable probe;
   private final Thread looking;
   private final Thread probing;
-  private final Map<Object, Seen> seen = new HashMap<>();
+  private final Map<Object, Standstill> seen = new HashMap<>();
   private final AtomicLong probesBegun = new AtomicLong();
   private volatile boolean probeUnderWay;
   private volatile boolean ended;
@@ -58,7 +58,7 @@ final class Watchdog implements AutoCloseable {
    *     its patience has run out, from 1. Called with 0 when the work advances again. Must not
    *     block
    */
-  record Work(
+  record WatchedWork(
       Object key,
       String name,
       Supplier<OptionalLong> step,
@@ -66,14 +66,14 @@ final class Watchdog implements AutoCloseable {
       Consumer<Integer> onStalled) {}
 
   /** The number of further looks at which a work was still at the same step. */
-  private record Seen(long step, int looks, boolean stalled) {}
+  private record Standstill(long step, int looks, boolean stalled) {}
 
   /**
    * @param boundNanos the time after which a work has stalled
    * @param works returns the works to look at now; must not block
    * @param probe asks the journals, which may block; runs on a thread of its own
    */
-  Watchdog(int brokerId, long boundNanos, Supplier<List<Work>> works, Runnable probe) {
+  Watchdog(int brokerId, long boundNanos, Supplier<List<WatchedWork>> works, Runnable probe) {
     this.brokerId = brokerId;
     this.everyNanos = Math.max(TimeUnit.MILLISECONDS.toNanos(1), boundNanos / LOOKS);
     this.works = works;
@@ -125,14 +125,14 @@ final class Watchdog implements AutoCloseable {
   /** Looks at all works once. */
   void look() {
     Set<Object> present = new HashSet<>();
-    for (Work work : new ArrayList<>(works.get())) {
+    for (WatchedWork work : new ArrayList<>(works.get())) {
       present.add(work.key());
       OptionalLong step = work.step().get();
-      Seen before = seen.get(work.key());
+      Standstill before = seen.get(work.key());
       if (step.isEmpty() || before == null || before.step() != step.getAsLong()) {
         goesOn(work, before);
         if (step.isPresent()) {
-          seen.put(work.key(), new Seen(step.getAsLong(), 0, false));
+          seen.put(work.key(), new Standstill(step.getAsLong(), 0, false));
         } else {
           seen.remove(work.key());
         }
@@ -140,7 +140,7 @@ final class Watchdog implements AutoCloseable {
       }
       int looks = before.looks() + 1;
       boolean stalled = looks >= work.patienceLooks();
-      seen.put(work.key(), new Seen(before.step(), looks, stalled));
+      seen.put(work.key(), new Standstill(before.step(), looks, stalled));
       if (stalled) {
         if (!before.stalled()) {
           LOG.error("stands still: broker={} what={} step={}", brokerId, work.name(), step);
@@ -151,7 +151,7 @@ final class Watchdog implements AutoCloseable {
     seen.keySet().retainAll(present);
   }
 
-  private void goesOn(Work work, @Nullable Seen before) {
+  private void goesOn(WatchedWork work, @Nullable Standstill before) {
     if (before != null && before.stalled()) {
       LOG.warn("goes on: broker={} what={}", brokerId, work.name());
       work.onStalled().accept(0);

@@ -88,7 +88,7 @@ final class KafkaFront implements AutoCloseable {
         protection.security().tls(),
         connections,
         http.requests(),
-        KafkaServer.Limits.USUAL,
+        KafkaServer.KafkaTimeouts.USUAL,
         noted -> http.audit(KafkaNotes.entry(noted)));
   }
 

@@ -21,11 +21,11 @@ final class KafkaNotes {
   private KafkaNotes() {}
 
   /** Returns an entry of the audit log, with the status that HTTP would have. */
-  static AuditEntry entry(Audit.Entry noted) {
-    boolean isDenied = noted.outcome() == Audit.Outcome.DENIED;
+  static AuditEntry entry(Audit.AuditNote noted) {
+    boolean isDenied = noted.outcome() == Audit.AuditOutcome.DENIED;
     return new AuditEntry(
         Instant.now().truncatedTo(ChronoUnit.MILLIS),
-        isDenied ? AuditEntry.Outcome.DENIED : AuditEntry.Outcome.CHANGED,
+        isDenied ? AuditEntry.AuditKind.DENIED : AuditEntry.AuditKind.CHANGED,
         noted.caller().map(Principal::name).orElse(UNKNOWN),
         noted.caller().map(Principal::credentialId).orElse(UNKNOWN),
         noted.client().getHostAddress(),
@@ -47,7 +47,7 @@ final class KafkaNotes {
         server.counts().apis().entrySet().stream()
             .map(
                 api ->
-                    new KafkaNumbers.OfApi(
+                    new KafkaNumbers.ApiNumbers(
                         api.getKey(),
                         api.getValue().nanos(),
                         api.getValue().errors().entrySet().stream()

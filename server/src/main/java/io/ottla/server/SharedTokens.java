@@ -1,8 +1,8 @@
 package io.ottla.server;
 
 import io.ottla.access.token.Agreement;
-import io.ottla.access.token.RefusedException;
 import io.ottla.access.token.TokenFile;
+import io.ottla.access.token.TokenRefusedException;
 import io.ottla.disk.Disk;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -34,7 +34,7 @@ final class SharedTokens implements Agreement, AutoCloseable {
 
   private final TokenFile file;
   private final Disk disk;
-  private final Exchange exchange;
+  private final TokenExchange exchange;
   private final Path base;
   private final ScheduledExecutorService thread =
       Executors.newSingleThreadScheduledExecutor(
@@ -46,8 +46,8 @@ final class SharedTokens implements Agreement, AutoCloseable {
    */
   static final int MOST_CHARS = 3_000_000;
 
-  /** What all nodes have in common. */
-  interface Exchange {
+  /** The tokens that all nodes have in common. */
+  interface TokenExchange {
     /**
      * Returns the content that the nodes agree on, which is no text at first. Returns empty while
      * this node does not know it, as after its start.
@@ -62,7 +62,7 @@ final class SharedTokens implements Agreement, AutoCloseable {
     void share(String before, String after) throws IOException, InterruptedException;
   }
 
-  SharedTokens(TokenFile file, Disk disk, Exchange exchange) {
+  SharedTokens(TokenFile file, Disk disk, TokenExchange exchange) {
     this.file = file;
     this.disk = disk;
     this.exchange = exchange;
@@ -105,9 +105,9 @@ final class SharedTokens implements Agreement, AutoCloseable {
    * file is written, it takes the change over at its next start.
    */
   @Override
-  public boolean replace(String before, String after) throws IOException, RefusedException {
+  public boolean replace(String before, String after) throws IOException, TokenRefusedException {
     if (after.length() > MOST_CHARS) {
-      throw new RefusedException(
+      throw new TokenRefusedException(
           "several nodes can share no more tokens than there are: revoke some first");
     }
     try {

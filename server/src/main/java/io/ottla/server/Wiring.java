@@ -170,12 +170,12 @@ final class Wiring {
    * @param connections the connections that this node accepts
    * @param ofAllNodes the connections of all nodes, whose streams this one may have to serve
    */
-  private static HttpServer.Limits limits(
+  private static HttpServer.ClientLimits limits(
       Configuration configuration, int connections, int ofAllNodes) {
     List<InetAddress> proxies = configuration.find(Settings.PROXIES).orElse(List.of());
     // Some connections are left for requests that end.
     int streams = configuration.find(Settings.LIMIT_STREAMS).orElse(ofAllNodes - ofAllNodes / 10);
-    return new HttpServer.Limits(
+    return new HttpServer.ClientLimits(
         streams,
         configuration
             .find(Settings.LIMIT_CONNECTIONS_PER_ADDRESS)
@@ -247,7 +247,7 @@ final class Wiring {
           new SharedTokens(
               tokens.get().file(),
               new SystemDisk(),
-              new SharedTokens.Exchange() {
+              new SharedTokens.TokenExchange() {
                 @Override
                 public Optional<String> shared() {
                   return nodes.isWhole() ? Optional.of(nodes.view().tokens()) : Optional.empty();

@@ -1,7 +1,7 @@
 package io.ottla.backup;
 
-import io.ottla.backup.BackupHeading.Range;
-import io.ottla.backup.BackupHeading.Topic;
+import io.ottla.backup.BackupHeading.BackedUpRange;
+import io.ottla.backup.BackupHeading.BackedUpTopic;
 import io.ottla.log.batch.Compression;
 import io.ottla.log.batch.RecordBatchBuilder;
 import io.ottla.testkit.Golden;
@@ -15,9 +15,10 @@ import org.junit.jupiter.api.Test;
 class BackupFormatsTest {
   @Test
   void aBackupKeepsItsBytes() throws IOException {
-    var ranges = List.of(new Range(0, 1), new Range(5, 5));
-    Topic topic = new Topic("liked", 24, -1, 4096, "lz4", "delete", 1000, "create_time", ranges);
-    var cluster = new BackupHeading.Cluster("c1", 0, 3, 2, 168, 7, 9);
+    var ranges = List.of(new BackedUpRange(0, 1), new BackedUpRange(5, 5));
+    BackedUpTopic topic =
+        new BackedUpTopic("liked", 24, -1, 4096, "lz4", "delete", 1000, "create_time", ranges);
+    var cluster = new BackupHeading.BackedUpCluster("c1", 0, 3, 2, 168, 7, 9);
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
     batch.append(1_000, null, ByteBuffer.wrap(new byte[] {'1'}), List.of());
 
@@ -26,7 +27,8 @@ class BackupFormatsTest {
         BackupWriter.begin(
             out, new BackupHeading("2026-01-31T12:00:00Z", cluster, true, List.of(topic)));
     writer.batches(0, 0, batch.build());
-    writer.group(new GroupCommits("g1", List.of(new GroupCommits.Commit("liked", 0, 1, "note"))));
+    writer.group(
+        new GroupCommits("g1", List.of(new GroupCommits.BackedUpCommit("liked", 0, 1, "note"))));
     writer.finish(List.of("deleted"));
 
     Golden golden = Golden.named("backup");

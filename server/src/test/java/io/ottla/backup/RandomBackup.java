@@ -1,7 +1,7 @@
 package io.ottla.backup;
 
-import io.ottla.backup.BackupHeading.Range;
-import io.ottla.backup.BackupHeading.Topic;
+import io.ottla.backup.BackupHeading.BackedUpRange;
+import io.ottla.backup.BackupHeading.BackedUpTopic;
 import io.ottla.log.batch.Compression;
 import io.ottla.log.batch.Header;
 import io.ottla.log.batch.RecordBatchBuilder;
@@ -22,10 +22,10 @@ final class RandomBackup {
 
   RandomBackup(Random random) throws IOException {
     List<List<List<ByteBuffer>>> all = new ArrayList<>();
-    List<Topic> topics = new ArrayList<>();
+    List<BackedUpTopic> topics = new ArrayList<>();
     int topicCount = random.nextInt(4);
     for (int t = 0; t < topicCount; t++) {
-      List<Range> ranges = new ArrayList<>();
+      List<BackedUpRange> ranges = new ArrayList<>();
       List<List<ByteBuffer>> partitions = new ArrayList<>();
       for (int p = 0; p <= random.nextInt(3); p++) {
         partitions.add(new ArrayList<>());
@@ -34,12 +34,13 @@ final class RandomBackup {
       all.add(partitions);
       String name = "topic-" + t + "x".repeat(random.nextInt(2) * 200);
       topics.add(
-          new Topic(name, -1, -1, 1024, "none", "delete", 1 << 20, "log_append_time", ranges));
+          new BackedUpTopic(
+              name, -1, -1, 1024, "none", "delete", 1 << 20, "log_append_time", ranges));
     }
     heading =
         new BackupHeading(
             "2026-12-21T13:45:11Z",
-            new BackupHeading.Cluster("c1", 0, 3, 3, 168, 7, 9),
+            new BackupHeading.BackedUpCluster("c1", 0, 3, 3, 168, 7, 9),
             random.nextBoolean(),
             topics);
     ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -56,7 +57,7 @@ final class RandomBackup {
     for (int g = 0; g < groupCount; g++) {
       groups.add(
           new GroupCommits(
-              "größe-" + g, List.of(new GroupCommits.Commit("topic-0", 0, g, "note"))));
+              "größe-" + g, List.of(new GroupCommits.BackedUpCommit("topic-0", 0, g, "note"))));
       writer.group(groups.getLast());
     }
     writer.finish(List.of());
@@ -69,7 +70,7 @@ final class RandomBackup {
     return topic + "-" + partition + ":" + PartSums.of(copy);
   }
 
-  private static Range partition(Random random, List<ByteBuffer> files) {
+  private static BackedUpRange partition(Random random, List<ByteBuffer> files) {
     long base = random.nextInt(3) * 1000L;
     long start = base;
     long next = base;
@@ -84,7 +85,7 @@ final class RandomBackup {
       }
       files.add(ByteBuffer.wrap(file.toByteArray()));
     }
-    return new Range(start, next);
+    return new BackedUpRange(start, next);
   }
 
   private static byte[] batch(Random random, long baseOffset, int offsets) {

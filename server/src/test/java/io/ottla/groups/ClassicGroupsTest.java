@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.groups.classic.ClassicRefusal;
 import io.ottla.groups.classic.ClassicReply;
-import io.ottla.groups.classic.ClassicReply.Done;
+import io.ottla.groups.classic.ClassicReply.Acknowledged;
 import io.ottla.groups.classic.ClassicReply.Joined;
 import io.ottla.groups.classic.ClassicReply.Left;
 import io.ottla.groups.classic.ClassicReply.Ready;
@@ -16,11 +16,11 @@ import io.ottla.groups.classic.ClassicReply.Refused;
 import io.ottla.groups.classic.ClassicReply.Synced;
 import io.ottla.groups.classic.ClassicReply.Ticket;
 import io.ottla.groups.classic.ClassicReply.Waiting;
-import io.ottla.groups.classic.ClassicRequest.Caller;
-import io.ottla.groups.classic.ClassicRequest.Client;
 import io.ottla.groups.classic.ClassicRequest.Heartbeat;
 import io.ottla.groups.classic.ClassicRequest.Join;
+import io.ottla.groups.classic.ClassicRequest.JoiningClient;
 import io.ottla.groups.classic.ClassicRequest.Leave;
+import io.ottla.groups.classic.ClassicRequest.RequestingMember;
 import io.ottla.groups.decision.Decision;
 import io.ottla.groups.decision.GroupRefusal;
 import io.ottla.groups.state.GroupHeader;
@@ -150,9 +150,10 @@ class ClassicGroupsTest {
   @Test
   void commitsOfFormerGenerationsAndStrangersAreRefused() {
     Joined a = alone("a");
-    assertThat(commit(new Caller(a.memberId(), Optional.of("a")), a.generation(), 7)).isEmpty();
+    assertThat(commit(new RequestingMember(a.memberId(), Optional.of("a")), a.generation(), 7))
+        .isEmpty();
 
-    assertThat(commit(new Caller(a.memberId(), Optional.of("a")), a.generation() - 1, 3))
+    assertThat(commit(new RequestingMember(a.memberId(), Optional.of("a")), a.generation() - 1, 3))
         .contains(ClassicRefusal.OTHER_GENERATION);
     assertThat(commit(caller("b"), a.generation(), 3)).contains(ClassicRefusal.UNKNOWN_MEMBER);
     assertThat(commit(caller(""), -1, 3)).contains(ClassicRefusal.UNKNOWN_MEMBER);
@@ -166,7 +167,7 @@ class ClassicGroupsTest {
   @Test
   void aGroupFollowsOneProtocolAtATimeAndKeepsItsCommits() {
     Joined a = alone("a");
-    commit(new Caller(a.memberId(), Optional.of("a")), a.generation(), 7);
+    commit(new RequestingMember(a.memberId(), Optional.of("a")), a.generation(), 7);
     GroupRequest.Join byHttp = new GroupRequest.Join(GROUP, "7", World.to("t"));
 
     assertThat(world.denied(own().join(byHttp, world, world.nowMs)))
@@ -208,7 +209,7 @@ class ClassicGroupsTest {
   @Test
   void sessionsAndGroupsHaveLimits() {
     Join request = world.joining("", Optional.of("a"), "range");
-    Client hasty = new Client("c", "h", 5_999, 10_000);
+    JoiningClient hasty = new JoiningClient("c", "h", 5_999, 10_000);
     Join tooShort =
         new Join(GROUP, request.caller(), "m", false, hasty, "consumer", request.protocols());
     assertThat(refusal(world.now(classic().join(tooShort, world, world.nowMs))))
@@ -285,18 +286,21 @@ class ClassicGroupsTest {
   private Optional<ClassicRefusal> heartbeat(Joined place, String instance) {
     Heartbeat request =
         new Heartbeat(
-            GROUP, new Caller(place.memberId(), Optional.of(instance)), place.generation());
+            GROUP,
+            new RequestingMember(place.memberId(), Optional.of(instance)),
+            place.generation());
     return refused(world.now(classic().heartbeat(request, world, world.nowMs)));
   }
 
-  private Optional<ClassicRefusal> commit(Caller caller, int generation, long offset) {
-    Decision<ClassicReply<Done>> decision =
+  private Optional<ClassicRefusal> commit(RequestingMember caller, int generation, long offset) {
+    Decision<ClassicReply<Acknowledged>> decision =
         classic().commit(committing(caller, generation, 0, offset), world, world.nowMs);
     return refused(world.now(decision));
   }
 
   private void leave(Joined place, String instance) {
-    Leave request = new Leave(GROUP, List.of(new Caller(place.memberId(), Optional.of(instance))));
+    Leave request =
+        new Leave(GROUP, List.of(new RequestingMember(place.memberId(), Optional.of(instance))));
     Left left = ready(world.now(classic().leave(request, world, world.nowMs)));
     assertThat(left.results()).containsExactly(Optional.empty());
   }

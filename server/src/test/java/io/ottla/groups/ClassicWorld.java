@@ -2,17 +2,17 @@ package io.ottla.groups;
 
 import io.ottla.groups.classic.ClassicReply;
 import io.ottla.groups.classic.ClassicRequest.Assignment;
-import io.ottla.groups.classic.ClassicRequest.Caller;
-import io.ottla.groups.classic.ClassicRequest.Client;
 import io.ottla.groups.classic.ClassicRequest.Commit;
+import io.ottla.groups.classic.ClassicRequest.CommittedPartition;
 import io.ottla.groups.classic.ClassicRequest.Join;
-import io.ottla.groups.classic.ClassicRequest.NamedPartition;
+import io.ottla.groups.classic.ClassicRequest.JoiningClient;
 import io.ottla.groups.classic.ClassicRequest.Protocol;
+import io.ottla.groups.classic.ClassicRequest.RequestingMember;
 import io.ottla.groups.classic.ClassicRequest.Sync;
 import io.ottla.groups.decision.Decision;
+import io.ottla.groups.decision.ExistingTopics;
 import io.ottla.groups.decision.GroupRefusal;
 import io.ottla.groups.decision.GroupRoom;
-import io.ottla.groups.decision.Topics;
 import io.ottla.groups.state.CommittedOffset;
 import io.ottla.groups.state.GroupRecord;
 import io.ottla.groups.state.GroupRecordException;
@@ -30,7 +30,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /** What surrounds the coordinator of classic groups: a topic, a clock, and the log of records. */
-final class ClassicWorld implements Topics {
+final class ClassicWorld implements ExistingTopics {
   static final String GROUP = "g";
   static final TopicLayout TOPIC = new TopicLayout(new UUID(1, 1), "t", 4);
   static final TopicLayout OTHER = new TopicLayout(new UUID(1, 2), "u", 1);
@@ -150,8 +150,8 @@ final class ClassicWorld implements Topics {
     return ids;
   }
 
-  static Caller caller(String memberId) {
-    return new Caller(memberId, Optional.empty());
+  static RequestingMember caller(String memberId) {
+    return new RequestingMember(memberId, Optional.empty());
   }
 
   Join joining(String memberId, Optional<String> instance, String... protocols) {
@@ -161,33 +161,33 @@ final class ClassicWorld implements Topics {
     }
     return new Join(
         GROUP,
-        new Caller(memberId, instance),
+        new RequestingMember(memberId, instance),
         newId("m"),
         instance.isEmpty(),
-        new Client("client", "/127.0.0.1", 6_000, 10_000),
+        new JoiningClient("client", "/127.0.0.1", 6_000, 10_000),
         "consumer",
         supported);
   }
 
   /** A member's request for its assignment; the leader's with the partitions dealt in turn. */
   static Sync syncing(ClassicReply.Joined place, Optional<String> instance) {
-    Map<String, List<NamedPartition>> dealt = new TreeMap<>();
+    Map<String, List<CommittedPartition>> dealt = new TreeMap<>();
     for (int i = 0; i < TOPIC.partitions() && !place.members().isEmpty(); i++) {
       String owner = place.members().get(i % place.members().size()).memberId();
-      dealt.computeIfAbsent(owner, _ -> new ArrayList<>()).add(new NamedPartition("t", i));
+      dealt.computeIfAbsent(owner, _ -> new ArrayList<>()).add(new CommittedPartition("t", i));
     }
     Map<String, Assignment> assignments = new TreeMap<>();
     dealt.forEach((id, own) -> assignments.put(id, new Assignment(bytes(text(own)), own)));
     return new Sync(
         GROUP,
-        new Caller(place.memberId(), instance),
+        new RequestingMember(place.memberId(), instance),
         place.generation(),
         Optional.of("consumer"),
         Optional.of(place.protocolName()),
         assignments);
   }
 
-  private static String text(List<NamedPartition> partitions) {
+  private static String text(List<CommittedPartition> partitions) {
     return String.join(
         ",", partitions.stream().map(one -> Integer.toString(one.partition())).toList());
   }
@@ -200,7 +200,7 @@ final class ClassicWorld implements Topics {
         : List.of(text.split(",")).stream().map(Integer::parseInt).toList();
   }
 
-  static Commit committing(Caller caller, int generation, int partition, long offset) {
+  static Commit committing(RequestingMember caller, int generation, int partition, long offset) {
     TreeMap<TopicPartition, CommittedOffset> offsets = new TreeMap<>();
     offsets.put(
         new TopicPartition(TOPIC.id(), partition),

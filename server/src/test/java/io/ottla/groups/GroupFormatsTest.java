@@ -6,7 +6,7 @@ import io.ottla.groups.classic.ClassicCoordinator;
 import io.ottla.groups.classic.ClassicReply.Joined;
 import io.ottla.groups.classic.ClassicReply.Ready;
 import io.ottla.groups.classic.ClassicReply.Waiting;
-import io.ottla.groups.classic.ClassicRequest.Caller;
+import io.ottla.groups.classic.ClassicRequest.RequestingMember;
 import io.ottla.groups.state.Group;
 import io.ottla.groups.state.GroupRecord;
 import io.ottla.groups.state.GroupRecordJson;
@@ -52,7 +52,7 @@ class GroupFormatsTest {
     Joined place =
         ((Ready<Joined>) world.now(classic.joined(waiting.ticket(), world, world.nowMs))).value();
     world.now(classic.sync(ClassicWorld.syncing(place, INSTANCE), world, world.nowMs));
-    Caller caller = new Caller(place.memberId(), INSTANCE);
+    RequestingMember caller = new RequestingMember(place.memberId(), INSTANCE);
     var commit = ClassicWorld.committing(caller, place.generation(), 1, 18);
     world.now(classic.commit(commit, world, world.nowMs));
     return world.table;

@@ -8,9 +8,9 @@ import io.ottla.groups.classic.ClassicReply.Joined;
 import io.ottla.groups.classic.ClassicReply.Synced;
 import io.ottla.groups.classic.ClassicReply.Ticket;
 import io.ottla.groups.classic.ClassicRequest;
-import io.ottla.groups.classic.ClassicRequest.Caller;
 import io.ottla.groups.classic.ClassicRequest.Heartbeat;
 import io.ottla.groups.classic.ClassicRequest.Leave;
+import io.ottla.groups.classic.ClassicRequest.RequestingMember;
 import io.ottla.groups.decision.Decision;
 import io.ottla.testkit.Seeds;
 import java.util.ArrayList;
@@ -262,7 +262,7 @@ class RandomClassicGroupsTest {
 
     void leave() {
       run.note(name + " leaves");
-      run.send(new Leave(ClassicWorld.GROUP, List.of(new Caller(memberId, instance))));
+      run.send(new Leave(ClassicWorld.GROUP, List.of(new RequestingMember(memberId, instance))));
       memberId = "";
       reset();
     }
@@ -290,7 +290,7 @@ class RandomClassicGroupsTest {
     }
 
     private void work() {
-      Caller caller = new Caller(memberId, instance);
+      RequestingMember caller = new RequestingMember(memberId, instance);
       Object answer =
           partitions.isEmpty() || run.random.nextBoolean()
               ? run.send(new Heartbeat(ClassicWorld.GROUP, caller, generation))

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.groups.classic.ClassicRefusal;
 import io.ottla.groups.classic.ClassicReply;
-import io.ottla.groups.classic.ClassicRequest.Caller;
+import io.ottla.groups.classic.ClassicRequest.RequestingMember;
 import io.ottla.groups.decision.Decision;
 import io.ottla.groups.state.TopicPartition;
 import io.ottla.testkit.Seeds;
@@ -281,7 +281,7 @@ class RandomConsumerGroupsTest {
     private void commit() {
       var commit =
           ClassicWorld.committing(
-              new Caller(id, instance), epoch, owned.iterator().next().partition(), 7);
+              new RequestingMember(id, instance), epoch, owned.iterator().next().partition(), 7);
       run.world.now(run.world.coordinators.commit(commit, run.world, run.world.nowMs));
     }
 

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.groups.cursor.Cursor;
 import io.ottla.groups.decision.Decision;
+import io.ottla.groups.decision.ExistingTopics;
+import io.ottla.groups.decision.ExistingTopics.TopicLayout;
 import io.ottla.groups.decision.GroupRefusal;
 import io.ottla.groups.decision.LogBounds;
-import io.ottla.groups.decision.Topics;
-import io.ottla.groups.decision.Topics.TopicLayout;
 import io.ottla.groups.state.CommittedOffset;
 import io.ottla.groups.state.GroupRecord;
 import io.ottla.groups.state.GroupRecordException;
@@ -28,7 +28,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /** What surrounds a coordinator: topics, logs, a clock, and the log that applies its records. */
-final class World implements Topics, LogBounds {
+final class World implements ExistingTopics, LogBounds {
   private final Map<String, TopicLayout> topics = new TreeMap<>();
   private final Map<TopicPartition, Bounds> bounds = new HashMap<>();
   private final List<Pending> pending = new ArrayList<>();

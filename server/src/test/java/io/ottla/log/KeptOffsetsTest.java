@@ -34,7 +34,7 @@ class KeptOffsetsTest {
       KeptOffsets kept = builder.build();
 
       assertThat(KeptOffsets.of(kept.bytes())).as("seed %d", seed).hasValue(kept);
-      KeptOffsets.Cursor cursor = kept.from(firstOffset);
+      KeptOffsets.OffsetScan cursor = kept.from(firstOffset);
       said.forEach(
           (at, keep) -> assertThat(cursor.keeps(at)).as("seed %d at %d", seed, at).isEqualTo(keep));
       assertThat(kept.from(firstOffset).keepsAll(firstOffset, offset))
@@ -56,7 +56,7 @@ class KeptOffsetsTest {
 
     assertThat(kept.bytes().remaining())
         .isBetween(KeptOffsets.MAX_BYTES - 10, KeptOffsets.MAX_BYTES);
-    KeptOffsets.Cursor cursor = kept.from(0);
+    KeptOffsets.OffsetScan cursor = kept.from(0);
     assertThat(cursor.keeps(offset - 2)).isFalse();
     assertThat(cursor.keepsAll(offset - 1, Long.MAX_VALUE)).isTrue();
   }

@@ -48,14 +48,14 @@ class LogReaderTest {
           bytes -> {
             asked.add(bytes);
             if (bytes > 20_000) {
-              throw new ReadTarget.FullException(bytes);
+              throw new ReadTarget.TargetFullException(bytes);
             }
             return ByteBuffer.allocate(bytes);
           };
 
       assertThatThrownBy(() -> log.reader().read(0, 1, small))
           .isInstanceOfSatisfying(
-              ReadTarget.FullException.class,
+              ReadTarget.TargetFullException.class,
               full ->
                   assertThat(full.wantedBytes())
                       .isEqualTo((int) log.sizeBytes())

@@ -128,7 +128,7 @@ class PeerServerTest {
   void aRefusalTellsTheReasonAndTheConnectionGoesOn() throws Exception {
     try (PeerConnection connection = connect("echo")) {
       assertThatThrownBy(() -> connection.call(text("!this"), LONG))
-          .isInstanceOf(RefusedException.class)
+          .isInstanceOf(CallRefusedException.class)
           .hasMessage("no: !this");
 
       assertThat(connection.call(text("that"), LONG).text()).isEqualTo("that");

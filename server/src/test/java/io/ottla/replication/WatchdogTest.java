@@ -2,7 +2,7 @@ package io.ottla.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.replication.Watchdog.Work;
+import io.ottla.replication.Watchdog.WatchedWork;
 import io.ottla.replication.group.ReplicationGroup;
 import io.ottla.replication.group.ReplicationSettings;
 import java.nio.ByteBuffer;
@@ -24,7 +24,7 @@ class WatchdogTest {
   private final List<Integer> told = new ArrayList<>();
 
   private Watchdog watchdog() {
-    Work work = new Work("key", "work", () -> step, Watchdog.LOOKS, told::add);
+    WatchedWork work = new WatchedWork("key", "work", () -> step, Watchdog.LOOKS, told::add);
     return new Watchdog(1, TimeUnit.HOURS.toNanos(1), () -> List.of(work), () -> {});
   }
 

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ottla.access.right.Rights;
 import io.ottla.access.right.Role;
 import io.ottla.access.token.Agreement.NotAgreedException;
-import io.ottla.access.token.RefusedException;
 import io.ottla.access.token.Token;
 import io.ottla.access.token.TokenFile;
+import io.ottla.access.token.TokenRefusedException;
 import io.ottla.access.token.Tokens;
 import io.ottla.disk.SystemDisk;
 import java.io.IOException;
@@ -30,7 +30,7 @@ class SharedTokensTest {
   private String agreed = "";
 
   /** A node, which may know only an earlier agreement. */
-  private final class Node implements SharedTokens.Exchange {
+  private final class Node implements SharedTokens.TokenExchange {
     private final Tokens tokens;
     private final SharedTokens sharing;
     private String known = "";
@@ -235,7 +235,7 @@ class SharedTokensTest {
 
     assertThatThrownBy(
             () -> asked.sharing.replace(before, before + " ".repeat(SharedTokens.MOST_CHARS)))
-        .isInstanceOf(RefusedException.class)
+        .isInstanceOf(TokenRefusedException.class)
         .hasMessageContaining("revoke some first");
     assertThat(asked.tokens.file().text()).isEqualTo(before).isEqualTo(agreed);
   }

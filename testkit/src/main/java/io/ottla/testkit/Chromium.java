@@ -107,12 +107,12 @@ public final class Chromium implements AutoCloseable {
 
   /** Something that the browser may not have done yet. */
   @FunctionalInterface
-  private interface Outcome<T> {
+  private interface BrowserCondition<T> {
     Optional<T> look() throws IOException, InterruptedException;
   }
 
   /** Returns what the browser has done as soon as it is there. */
-  private static <T> T await(Process process, Outcome<T> outcome)
+  private static <T> T await(Process process, BrowserCondition<T> outcome)
       throws IOException, InterruptedException {
     long beganNanos = System.nanoTime();
     while (System.nanoTime() - beganNanos < PATIENCE.toNanos()) {

@@ -25,14 +25,15 @@ import java.util.zip.GZIPInputStream;
  */
 public final class FakeServer implements AutoCloseable {
   private final HttpServer server;
-  private final Map<String, Deque<Answer>> answers = new HashMap<>();
+  private final Map<String, Deque<ScriptedAnswer>> answers = new HashMap<>();
   private final List<Received> received = new ArrayList<>();
 
   private FakeServer(HttpServer server) {
     this.server = server;
   }
 
-  private record Answer(int status, UnaryOperator<String> body, Map<String, String> headers) {}
+  private record ScriptedAnswer(
+      int status, UnaryOperator<String> body, Map<String, String> headers) {}
 
   /**
    * A request that was received.
@@ -70,14 +71,15 @@ public final class FakeServer implements AutoCloseable {
       String request, int status, String body, Map<String, String> headers) {
     answers
         .computeIfAbsent(request, _ -> new ArrayDeque<>())
-        .add(new Answer(status, _ -> body, headers));
+        .add(new ScriptedAnswer(status, _ -> body, headers));
     return this;
   }
 
   /** Answers the request from now on with a text that is made from the request's body. */
   public synchronized FakeServer answer(
       String request, int status, UnaryOperator<String> answerToBody) {
-    answers.put(request, new ArrayDeque<>(List.of(new Answer(status, answerToBody, Map.of()))));
+    answers.put(
+        request, new ArrayDeque<>(List.of(new ScriptedAnswer(status, answerToBody, Map.of()))));
     return this;
   }
 
@@ -91,13 +93,13 @@ public final class FakeServer implements AutoCloseable {
     return received().stream().map(Received::request).toList();
   }
 
-  private synchronized Answer answerTo(Received request) {
+  private synchronized ScriptedAnswer answerTo(Received request) {
     received.add(request);
-    Deque<Answer> scripted = answers.get(request.request());
+    Deque<ScriptedAnswer> scripted = answers.get(request.request());
     if (scripted == null) {
       String problem =
           "{\"code\":\"unexpected\",\"detail\":\"unexpected: " + request.request() + "\"}";
-      return new Answer(500, _ -> problem, Map.of());
+      return new ScriptedAnswer(500, _ -> problem, Map.of());
     }
     return scripted.size() > 1 ? scripted.remove() : scripted.element();
   }
@@ -110,7 +112,7 @@ public final class FakeServer implements AutoCloseable {
           new Received(
               exchange.getRequestMethod() + " " + exchange.getRequestURI(),
               new String(body, StandardCharsets.UTF_8));
-      Answer answer = answerTo(request);
+      ScriptedAnswer answer = answerTo(request);
       answer.headers().forEach(exchange.getResponseHeaders()::set);
       byte[] bytes = answer.body().apply(request.body()).getBytes(StandardCharsets.UTF_8);
       exchange.sendResponseHeaders(answer.status(), bytes.length == 0 ? -1 : bytes.length);

@@ -28,7 +28,7 @@ final class BenchTarget {
   @FunctionalInterface
   interface Measurement {
     /** Measures and returns whether everything added up. */
-    boolean measure(Site site) throws IOException, InterruptedException;
+    boolean measure(BenchSite site) throws IOException, InterruptedException;
   }
 
   /**
@@ -36,7 +36,7 @@ final class BenchTarget {
    *
    * @param pid the process id of the server, if it was started for the measurement; −1 if not
    */
-  record Site(Api api, String cluster, int brokers, int partitions, long pid)
+  record BenchSite(Api api, String cluster, int brokers, int partitions, long pid)
       implements AutoCloseable {
     InetSocketAddress address() {
       return new InetSocketAddress(api.url().getHost(), api.url().getPort());
@@ -77,7 +77,7 @@ final class BenchTarget {
     try (Api api = new Api(server)) {
       api.post("/cluster", Api.object().put("name", cluster).put("num_brokers", brokers))
           .expect(201);
-      try (Site site = new Site(api, cluster, brokers, partitions, pid)) {
+      try (BenchSite site = new BenchSite(api, cluster, brokers, partitions, pid)) {
         return measurement.measure(site) ? 0 : 1;
       }
     }

@@ -1,6 +1,6 @@
 package io.ottla.benchmarks;
 
-import io.ottla.benchmarks.BenchTarget.Site;
+import io.ottla.benchmarks.BenchTarget.BenchSite;
 import io.ottla.benchmarks.load.PacedSends;
 import io.ottla.benchmarks.load.PageViews;
 import io.ottla.benchmarks.load.UploadBody;
@@ -53,7 +53,7 @@ final class ClientBench implements Callable<Integer> {
   private @Nullable Integer perSecond;
 
   /** A way to send. */
-  private record Mode(String name, boolean waits, Duration linger, Compression compression) {}
+  private record SendMode(String name, boolean waits, Duration linger, Compression compression) {}
 
   /** The totals of a period of sending. */
   private record Stretch(long events, long nanos, long requests, long bytesOut, long bytesIn) {}
@@ -64,7 +64,8 @@ final class ClientBench implements Callable<Integer> {
     return target.run(rate == null ? this::measure : site -> measureLatencies(site, rate));
   }
 
-  private boolean measureLatencies(Site site, int rate) throws IOException, InterruptedException {
+  private boolean measureLatencies(BenchSite site, int rate)
+      throws IOException, InterruptedException {
     System.out.printf(
         Locale.ROOT,
         "%s: page views of %.0f bytes, keyed, %,d a second, linger 0; %d s after %d s of warm-up%n",
@@ -76,14 +77,14 @@ final class ClientBench implements Callable<Integer> {
     BenchedTopic topic = site.createTopic("paced");
     ProducerConfig config =
         config(
-            new Mode("paced", false, Duration.ZERO, Compression.NONE),
+            new SendMode("paced", false, Duration.ZERO, Compression.NONE),
             site.api().url(),
             topic.cluster());
     return new PacedSends(config, topic.name(), rate)
         .run(Duration.ofSeconds(warmUpSeconds), Duration.ofSeconds(seconds), System.out);
   }
 
-  private boolean measure(Site site) throws IOException, InterruptedException {
+  private boolean measure(BenchSite site) throws IOException, InterruptedException {
     System.out.printf(
         Locale.ROOT,
         "%s: one thread sends page views of %.0f bytes, keyed; %d s each after %d s of warm-up%n",
@@ -98,11 +99,11 @@ final class ClientBench implements Callable<Integer> {
         "%-22s %10s %11s %9s %11s %11s%n", "", "", "", "/request", "/event", "/event");
     boolean right = true;
     double slowest = 0;
-    for (Mode mode :
-        new Mode[] {
-          new Mode("send().get()", true, Duration.ZERO, Compression.NONE),
-          new Mode("asynchronous", false, LINGER, Compression.NONE),
-          new Mode("asynchronous, gzip", false, LINGER, Compression.GZIP)
+    for (SendMode mode :
+        new SendMode[] {
+          new SendMode("send().get()", true, Duration.ZERO, Compression.NONE),
+          new SendMode("asynchronous", false, LINGER, Compression.NONE),
+          new SendMode("asynchronous, gzip", false, LINGER, Compression.GZIP)
         }) {
       BenchedTopic topic = site.createTopic("client-" + mode.name().replaceAll("[^a-z]", ""));
       try (CuttingProxy proxy = CuttingProxy.open(site.api().url(), CuttingProxy.Cuts.none())) {
@@ -118,7 +119,7 @@ final class ClientBench implements Callable<Integer> {
     return right;
   }
 
-  private Stretch send(Mode mode, CuttingProxy proxy, BenchedTopic topic)
+  private Stretch send(SendMode mode, CuttingProxy proxy, BenchedTopic topic)
       throws ExecutionException, InterruptedException {
     AtomicLong failures = new AtomicLong();
     try (OttlaProducer producer = new OttlaProducer(config(mode, proxy.url(), topic.cluster()))) {
@@ -146,7 +147,7 @@ final class ClientBench implements Callable<Integer> {
    * Sends events for the given time and waits until all are answered. Returns the number of events.
    */
   private static long send(
-      Mode mode,
+      SendMode mode,
       OttlaProducer producer,
       BenchedTopic topic,
       PageViews views,
@@ -174,7 +175,7 @@ final class ClientBench implements Callable<Integer> {
     return events;
   }
 
-  private static ProducerConfig config(Mode mode, URI url, String cluster) {
+  private static ProducerConfig config(SendMode mode, URI url, String cluster) {
     return ProducerConfig.builder(url.toString())
         .cluster(cluster)
         .linger(mode.linger())
@@ -182,7 +183,7 @@ final class ClientBench implements Callable<Integer> {
         .build();
   }
 
-  private static void print(Mode mode, Stretch stretch, double ratio) {
+  private static void print(SendMode mode, Stretch stretch, double ratio) {
     System.out.printf(
         Locale.ROOT,
         "%-22s %,10.0f %,11.0f %,9.0f %11.1f %11.1f  %s%n",

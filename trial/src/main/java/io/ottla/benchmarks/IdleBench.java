@@ -1,6 +1,6 @@
 package io.ottla.benchmarks;
 
-import io.ottla.benchmarks.BenchTarget.Site;
+import io.ottla.benchmarks.BenchTarget.BenchSite;
 import io.ottla.benchmarks.load.EventScanner;
 import io.ottla.benchmarks.load.LoadResult;
 import io.ottla.benchmarks.load.Subscriber;
@@ -52,7 +52,7 @@ final class IdleBench implements Callable<Integer> {
     return target.run(this::measure);
   }
 
-  private boolean measure(Site site) throws IOException, InterruptedException {
+  private boolean measure(BenchSite site) throws IOException, InterruptedException {
     BenchedTopic topic = site.createTopic("idle");
     try (Selector selector = Selector.open()) {
       close(subscribe(site, topic, selector, FIRST));
@@ -81,7 +81,7 @@ final class IdleBench implements Callable<Integer> {
 
   /** Opens subscribers and returns them when every stream has begun. */
   private static List<Subscriber> subscribe(
-      Site site, BenchedTopic topic, Selector selector, int wanted) throws IOException {
+      BenchSite site, BenchedTopic topic, Selector selector, int wanted) throws IOException {
     List<Subscriber> subscribers = new ArrayList<>();
     byte[] buffer = new byte[65_536];
     String host = site.api().url().getAuthority();

@@ -1,6 +1,6 @@
 package io.ottla.benchmarks;
 
-import io.ottla.benchmarks.BenchTarget.Site;
+import io.ottla.benchmarks.BenchTarget.BenchSite;
 import io.ottla.benchmarks.load.EventSource;
 import io.ottla.benchmarks.load.LoadLoop;
 import io.ottla.benchmarks.load.LoadResult;
@@ -88,7 +88,8 @@ public final class Main implements Callable<Integer> {
     return target.run(site -> measure(site, events));
   }
 
-  private boolean measure(Site site, EventSource events) throws IOException, InterruptedException {
+  private boolean measure(BenchSite site, EventSource events)
+      throws IOException, InterruptedException {
     System.out.printf(
         "%s: %d brokers, %d partitions, values of %.0f bytes, %s, %d s each after %d s of"
             + " warm-up%n",
@@ -108,7 +109,7 @@ public final class Main implements Callable<Integer> {
     return right;
   }
 
-  private boolean measure(Site site, Scenario scenario, EventSource events)
+  private boolean measure(BenchSite site, Scenario scenario, EventSource events)
       throws IOException, InterruptedException {
     BenchedTopic topic = site.createTopic(scenario.name());
     RequestRing requests =

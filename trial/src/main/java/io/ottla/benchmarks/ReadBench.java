@@ -1,6 +1,6 @@
 package io.ottla.benchmarks;
 
-import io.ottla.benchmarks.BenchTarget.Site;
+import io.ottla.benchmarks.BenchTarget.BenchSite;
 import io.ottla.benchmarks.load.AnswerDecoder;
 import io.ottla.benchmarks.load.EventReader;
 import io.ottla.benchmarks.load.EventScanner;
@@ -54,7 +54,7 @@ final class ReadBench implements Callable<Integer> {
     return target.run(this::measure);
   }
 
-  private boolean measure(Site site) throws IOException, InterruptedException {
+  private boolean measure(BenchSite site) throws IOException, InterruptedException {
     BenchedTopic topic = site.createTopic("read");
     long[] endOffsets = load(site, topic);
     long total = 0;
@@ -83,7 +83,7 @@ final class ReadBench implements Callable<Integer> {
   }
 
   /** Fills the topic and returns its end offsets. */
-  private long[] load(Site site, BenchedTopic topic) throws IOException, InterruptedException {
+  private long[] load(BenchSite site, BenchedTopic topic) throws IOException, InterruptedException {
     EventSource source = EventSource.random(valueBytes, System.nanoTime(), false);
     RequestRing requests =
         RequestRing.of(site.api().url(), topic.name(), LOAD.eventsPerRequest(), source);
@@ -109,7 +109,7 @@ final class ReadBench implements Callable<Integer> {
   }
 
   private static boolean run(
-      Site site, BenchedTopic topic, String name, long total, Method method) {
+      BenchSite site, BenchedTopic topic, String name, long total, Method method) {
     EventScanner scanner = EventScanner.of(topic.name(), site.partitions());
     long startNanos = System.nanoTime();
     try (EventReader reader = EventReader.open(site.address(), site.api().url().getAuthority())) {
@@ -155,7 +155,7 @@ final class ReadBench implements Callable<Integer> {
 
   /** Reads one partition after the other, each over a connection of its own. */
   private static boolean runStateless(
-      Site site, BenchedTopic topic, String path, long[] endOffsets, long total) {
+      BenchSite site, BenchedTopic topic, String path, long[] endOffsets, long total) {
     EventScanner scanner = EventScanner.of(topic.name(), site.partitions());
     long startNanos = System.nanoTime();
     long bodyBytes = 0;

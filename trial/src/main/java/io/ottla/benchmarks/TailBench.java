@@ -1,6 +1,6 @@
 package io.ottla.benchmarks;
 
-import io.ottla.benchmarks.BenchTarget.Site;
+import io.ottla.benchmarks.BenchTarget.BenchSite;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -53,7 +53,7 @@ final class TailBench implements Callable<Integer> {
     return target.run(this::measure);
   }
 
-  private boolean measure(Site site) throws IOException, InterruptedException {
+  private boolean measure(BenchSite site) throws IOException, InterruptedException {
     System.out.printf(
         Locale.ROOT,
         "%s: %,d events/s, %d s each after %d s of warm-up%n",
@@ -68,7 +68,7 @@ final class TailBench implements Callable<Integer> {
     for (int count : subscribers) {
       BenchedTopic topic = site.createTopic("tail-" + count);
       TailLoop loop = new TailLoop(site, topic, rate, count);
-      TailLoop.Result result =
+      TailLoop.TailResult result =
           loop.run(Duration.ofSeconds(warmUpSeconds), Duration.ofSeconds(seconds));
       System.out.printf(
           Locale.ROOT,

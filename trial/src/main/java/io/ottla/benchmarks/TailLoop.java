@@ -1,6 +1,6 @@
 package io.ottla.benchmarks;
 
-import io.ottla.benchmarks.BenchTarget.Site;
+import io.ottla.benchmarks.BenchTarget.BenchSite;
 import io.ottla.benchmarks.load.EventScanner;
 import io.ottla.benchmarks.load.LoadConnection;
 import io.ottla.benchmarks.load.LoadResult;
@@ -37,7 +37,7 @@ final class TailLoop {
   /** The longest piece of a shorter wait. The selector is asked after each piece. */
   private static final long SHORT_WAIT_NANOS = 100_000;
 
-  private final Site site;
+  private final BenchSite site;
   private final BenchedTopic topic;
   private final int rate;
   private final int subscriberCount;
@@ -53,7 +53,7 @@ final class TailLoop {
   private long sentEvents;
   private long otherAnswers;
 
-  TailLoop(Site site, BenchedTopic topic, int rate, int subscriberCount) {
+  TailLoop(BenchSite site, BenchedTopic topic, int rate, int subscriberCount) {
     this.site = site;
     this.topic = topic;
     this.rate = rate;
@@ -65,7 +65,7 @@ final class TailLoop {
    *
    * @param complaint what is wrong with the counts; empty if nothing
    */
-  record Result(
+  record TailResult(
       double sentPerSecond, double deliveredPerSecond, Histogram latencyNanos, String complaint) {
     double latencyMillis(double percentile) {
       return latencyNanos.getValueAtPercentile(percentile) / 1e6;
@@ -76,7 +76,7 @@ final class TailLoop {
    * Subscribes, publishes for the warm-up and the measured time, and waits for the events and
    * answers still due.
    */
-  Result run(Duration warmUp, Duration measured) throws IOException {
+  TailResult run(Duration warmUp, Duration measured) throws IOException {
     try (Selector selector = Selector.open()) {
       subscribe(selector);
       for (int i = 0; i < CONNECTIONS; i++) {
@@ -90,7 +90,7 @@ final class TailLoop {
       double seconds = (System.nanoTime() - startNanos) / 1e9;
       finish(selector);
       double deliveredPerSecond = latencyNanos.getTotalCount() / (measured.toNanos() / 1e9);
-      return new Result(sentEvents / seconds, deliveredPerSecond, latencyNanos, complaint());
+      return new TailResult(sentEvents / seconds, deliveredPerSecond, latencyNanos, complaint());
     } finally {
       for (Subscriber subscriber : subscribers) {
         subscriber.close();

@@ -1,6 +1,6 @@
 package io.ottla.benchmarks;
 
-import io.ottla.benchmarks.BenchTarget.Site;
+import io.ottla.benchmarks.BenchTarget.BenchSite;
 import io.ottla.benchmarks.load.Upload;
 import io.ottla.benchmarks.load.UploadBody;
 import java.io.IOException;
@@ -59,7 +59,7 @@ final class UploadBench implements Callable<Integer> {
     return target.run(this::measure);
   }
 
-  private boolean measure(Site site) throws IOException, InterruptedException {
+  private boolean measure(BenchSite site) throws IOException, InterruptedException {
     List<Form> chosen =
         Stream.of(
                 new Form("values", "&lines=value", UploadBody.ofValues()),
@@ -87,7 +87,7 @@ final class UploadBench implements Callable<Integer> {
     return right;
   }
 
-  private boolean measure(Site site, Form form, int count, int round)
+  private boolean measure(BenchSite site, Form form, int count, int round)
       throws IOException, InterruptedException {
     String suffix = "upload-" + form.name() + "-" + count + "-" + round;
     BenchedTopic topic = site.createTopic(suffix);
@@ -98,11 +98,11 @@ final class UploadBench implements Callable<Integer> {
     long committed = 0;
     String complaint = "";
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      List<Future<Upload.Result>> uploads = new ArrayList<>();
+      List<Future<Upload.UploadResult>> uploads = new ArrayList<>();
       for (int i = 0; i < count; i++) {
         uploads.add(threads.submit(() -> Upload.send(site.api().url(), path, form.body(), each)));
       }
-      for (Future<Upload.Result> upload : uploads) {
+      for (Future<Upload.UploadResult> upload : uploads) {
         bytes += upload.get().bodyBytes();
         committed += upload.get().committed();
       }

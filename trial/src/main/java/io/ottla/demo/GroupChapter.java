@@ -31,16 +31,16 @@ final class GroupChapter {
 
   private final SharedTopic topic;
   private final Report report;
-  private final Map<Place, Integer> timesGiven = new HashMap<>();
+  private final Map<EventPlace, Integer> timesGiven = new HashMap<>();
 
   GroupChapter(SharedTopic topic, Report report) {
     this.topic = topic;
     this.report = report;
   }
 
-  private record Place(int partition, long offset) {
-    static Place of(Delivery delivery) {
-      return new Place(delivery.partition(), delivery.offset());
+  private record EventPlace(int partition, long offset) {
+    static EventPlace of(Delivery delivery) {
+      return new EventPlace(delivery.partition(), delivery.offset());
     }
   }
 
@@ -53,7 +53,7 @@ final class GroupChapter {
     readUntil(all, FEW, () -> shares(all, 2));
     show(all);
     report.check(shares(all, 2), "each owns two of the six partitions", owned(all));
-    Set<Place> uncommitted = fallSilent(third, List.of(first, second));
+    Set<EventPlace> uncommitted = fallSilent(third, List.of(first, second));
     readUntil(all, MANY, () -> shares(all, 2));
     report.check(shares(all, 2), "it comes back: two partitions each again", owned(all));
     second.leave();
@@ -69,13 +69,13 @@ final class GroupChapter {
   }
 
   /** Lets a member fall silent. Returns the events of its last answer, which it does not commit. */
-  private Set<Place> fallSilent(Member silent, List<Member> others)
+  private Set<EventPlace> fallSilent(Member silent, List<Member> others)
       throws IOException, InterruptedException {
-    Set<Place> uncommitted = new HashSet<>();
+    Set<EventPlace> uncommitted = new HashSet<>();
     while (uncommitted.isEmpty()) {
       List<Delivery> last = silent.poll(FEW);
       take(last);
-      last.forEach(delivery -> uncommitted.add(Place.of(delivery)));
+      last.forEach(delivery -> uncommitted.add(EventPlace.of(delivery)));
     }
     double seconds = readUntil(others, MANY, () -> shares(others, 3));
     report.line(
@@ -91,12 +91,12 @@ final class GroupChapter {
     return uncommitted;
   }
 
-  private void checkDeliveries(Set<Place> uncommitted) {
+  private void checkDeliveries(Set<EventPlace> uncommitted) {
     report.check(
         timesGiven.size() == topic.published(),
         "all " + topic.published() + " events were given",
         timesGiven.size());
-    Set<Place> again = new HashSet<>();
+    Set<EventPlace> again = new HashSet<>();
     timesGiven.forEach(
         (place, times) -> {
           if (times > 1) {
@@ -129,7 +129,7 @@ final class GroupChapter {
   }
 
   private void take(List<Delivery> deliveries) {
-    deliveries.forEach(delivery -> timesGiven.merge(Place.of(delivery), 1, Integer::sum));
+    deliveries.forEach(delivery -> timesGiven.merge(EventPlace.of(delivery), 1, Integer::sum));
   }
 
   /**

@@ -27,7 +27,7 @@ final class Tour {
   private final Report report;
   private final List<Earthquake> earthquakes;
   private final Ledger ledger = new Ledger();
-  private final Producer producer;
+  private final TourProducer producer;
   private final Consumer consumer;
 
   Tour(Target target, Outage outage, Report report, List<Earthquake> earthquakes) {
@@ -35,7 +35,7 @@ final class Tour {
     this.outage = outage;
     this.report = report;
     this.earthquakes = earthquakes;
-    this.producer = new Producer(target, ledger);
+    this.producer = new TourProducer(target, ledger);
     this.consumer = new Consumer(target);
   }
 
@@ -171,7 +171,7 @@ final class Tour {
     report.chapter(outage.name(broker) + ", which leads " + led + " partitions, crashes");
     long committedBefore = committedEvents();
     AtomicBoolean published = new AtomicBoolean();
-    Producer through = new Producer(target, ledger);
+    TourProducer through = new TourProducer(target, ledger);
     FutureTask<Void> publishing =
         background(
             () -> {
@@ -206,7 +206,7 @@ final class Tour {
     checkCommitted(consumer.commitByCursor());
   }
 
-  private void publishAndCrash(Producer through, List<Earthquake> part, int broker)
+  private void publishAndCrash(TourProducer through, List<Earthquake> part, int broker)
       throws IOException, InterruptedException {
     int before = Math.ceilDiv(part.size() / 3, SMALL_BATCH) * SMALL_BATCH;
     publishInBatches(through, part.subList(0, before), SMALL_BATCH);
@@ -220,7 +220,7 @@ final class Tour {
     finish(crash);
   }
 
-  private static void publishInBatches(Producer through, List<Earthquake> part, int batch)
+  private static void publishInBatches(TourProducer through, List<Earthquake> part, int batch)
       throws IOException, InterruptedException {
     for (int from = 0; from < part.size(); from += batch) {
       through.publish(part.subList(from, Math.min(from + batch, part.size())));

@@ -111,7 +111,7 @@ public final class RestoreCommand extends AdminCommand {
       return;
     }
     for (TopicDescription existing : admin.listTopics(wanted)) {
-      for (BackupHeading.Topic topic : heading.topics()) {
+      for (BackupHeading.BackedUpTopic topic : heading.topics()) {
         boolean isChosen = topics.isEmpty() || topics.contains(topic.name());
         if (isChosen && existing.name().equals(as == null ? topic.name() : as)) {
           throw CommandFailure.failed(

@@ -59,7 +59,7 @@ public final class ConsumeCommand extends ServerCommand {
       names = {"-o", "--offset"},
       paramLabel = "WHERE",
       defaultValue = "beginning",
-      converter = Place.Converter.class,
+      converter = Place.PlaceConverter.class,
       completionCandidates = Names.Places.class,
       description =
           "beginning, end, -10 (the last ten of each partition), @TIME (2026-01-31,"
@@ -72,7 +72,7 @@ public final class ConsumeCommand extends ServerCommand {
       names = "--until",
       paramLabel = "WHERE",
       defaultValue = "end",
-      converter = Place.Converter.class,
+      converter = Place.PlaceConverter.class,
       completionCandidates = Names.Places.class,
       description = "Stop before that place, written as for --offset. Default: end.")
   private Place end;

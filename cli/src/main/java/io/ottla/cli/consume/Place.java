@@ -38,7 +38,7 @@ sealed interface Place {
   }
 
   /** Reads {@code beginning}, {@code end}, {@code -10}, {@code @time} or an offset. */
-  final class Converter implements ITypeConverter<Place> {
+  final class PlaceConverter implements ITypeConverter<Place> {
     private static final Pattern LAST = Pattern.compile("-[0-9]{1,18}");
     private static final Pattern OFFSET = Pattern.compile("[0-9]{1,18}");
 

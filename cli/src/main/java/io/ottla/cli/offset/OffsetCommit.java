@@ -38,7 +38,7 @@ public final class OffsetCommit extends AdminCommand {
   @Option(
       names = "--offset",
       paramLabel = "PARTITION:OFFSET",
-      converter = PartitionOffset.Converter.class,
+      converter = PartitionOffset.OffsetConverter.class,
       description = "The next offset to read of a partition; may be repeated.")
   private List<PartitionOffset> offsets = List.of();
 

@@ -83,7 +83,7 @@ public final class OffsetReset extends AdminCommand {
     @Option(
         names = "--to-offset",
         paramLabel = "PARTITION:OFFSET",
-        converter = PartitionOffset.Converter.class,
+        converter = PartitionOffset.OffsetConverter.class,
         description = "The next offset to read of a partition; may be repeated.")
     private List<PartitionOffset> offsets = List.of();
   }

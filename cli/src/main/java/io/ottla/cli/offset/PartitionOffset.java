@@ -11,7 +11,7 @@ import picocli.CommandLine.TypeConversionException;
  */
 record PartitionOffset(int partition, long offset) {
   /** Reads a partition and an offset from text such as {@code 2:17}. */
-  static final class Converter implements ITypeConverter<PartitionOffset> {
+  static final class OffsetConverter implements ITypeConverter<PartitionOffset> {
     @Override
     public PartitionOffset convert(String text) {
       int colon = text.indexOf(':');

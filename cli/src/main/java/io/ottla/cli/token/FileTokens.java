@@ -4,10 +4,10 @@ import io.ottla.access.caller.RateLimits;
 import io.ottla.access.right.Grant;
 import io.ottla.access.right.Rights;
 import io.ottla.access.right.Role;
-import io.ottla.access.token.RefusedException;
 import io.ottla.access.token.Secret;
 import io.ottla.access.token.Token;
 import io.ottla.access.token.TokenFile;
+import io.ottla.access.token.TokenRefusedException;
 import io.ottla.access.token.Tokens;
 import io.ottla.access.token.Tokens.Created;
 import io.ottla.cli.terminal.CommandFailure;
@@ -49,7 +49,7 @@ final class FileTokens implements KnownTokens {
       return description(created.token(), created.secret());
     } catch (IllegalArgumentException e) {
       throw CommandFailure.usage(String.valueOf(e.getMessage()));
-    } catch (RefusedException e) {
+    } catch (TokenRefusedException e) {
       throw CommandFailure.failed(String.valueOf(e.getMessage()));
     }
   }
@@ -94,7 +94,7 @@ final class FileTokens implements KnownTokens {
   public void revoke(String name) throws IOException {
     try {
       tokens.revoke(name);
-    } catch (RefusedException e) {
+    } catch (TokenRefusedException e) {
       throw CommandFailure.notFound(String.valueOf(e.getMessage()));
     }
   }

@@ -138,7 +138,7 @@ public final class OttlaProducer implements AutoCloseable {
    * topic still wait.
    */
   private boolean mustAskFor(ProducerRecord record) {
-    Topics.Topic topic = topics.known(record.topic());
+    Topics.KnownTopic topic = topics.known(record.topic());
     return deferred.hasSome(record.topic())
         || topic == null
         || (record.partition() != null && !isPartition(record.partition(), topic));
@@ -192,7 +192,7 @@ public final class OttlaProducer implements AutoCloseable {
     if (waitsItsTurn) {
       deferred.await(record.topic(), maxBlock);
     }
-    Topics.Topic topic = find(record, maxBlock);
+    Topics.KnownTopic topic = find(record, maxBlock);
     sender.home(record.topic(), topic.cluster());
     accumulator.append(
         event,
@@ -203,7 +203,7 @@ public final class OttlaProducer implements AutoCloseable {
   }
 
   /** Returns the record's partition; null if the record may go to any partition. */
-  private @Nullable Integer choose(ProducerRecord record, Topics.Topic topic) {
+  private @Nullable Integer choose(ProducerRecord record, Topics.KnownTopic topic) {
     if (record.partition() != null) {
       return record.partition();
     }
@@ -223,8 +223,8 @@ public final class OttlaProducer implements AutoCloseable {
   }
 
   /** Returns the record's topic, after a check that it has the record's partition. */
-  private Topics.Topic find(ProducerRecord record, Duration maxBlock) {
-    Topics.Topic topic = topics.find(record.topic(), maxBlock);
+  private Topics.KnownTopic find(ProducerRecord record, Duration maxBlock) {
+    Topics.KnownTopic topic = topics.find(record.topic(), maxBlock);
     if (record.partition() == null || isPartition(record.partition(), topic)) {
       return topic;
     }
@@ -237,7 +237,7 @@ public final class OttlaProducer implements AutoCloseable {
   }
 
   private static OttlaException outOfRange(
-      ProducerRecord record, int partition, Topics.Topic topic) {
+      ProducerRecord record, int partition, Topics.KnownTopic topic) {
     int last = topic.partitions() - 1;
     return OttlaException.notSent(
         "partition_out_of_range",
@@ -250,7 +250,7 @@ public final class OttlaProducer implements AutoCloseable {
             + ".");
   }
 
-  private static boolean isPartition(int partition, Topics.Topic topic) {
+  private static boolean isPartition(int partition, Topics.KnownTopic topic) {
     return partition >= 0 && partition < topic.partitions();
   }
 

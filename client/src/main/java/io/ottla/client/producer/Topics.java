@@ -27,7 +27,7 @@ final class Topics {
   private final @Nullable String cluster;
   private final Backoff backoff;
   private final LongSupplier nanoClock;
-  private final Map<String, Topic> known = new ConcurrentHashMap<>();
+  private final Map<String, KnownTopic> known = new ConcurrentHashMap<>();
   private final Set<String> refreshing = ConcurrentHashMap.newKeySet();
 
   Topics(Transport transport, @Nullable String cluster, Backoff backoff, LongSupplier nanoClock) {
@@ -38,17 +38,17 @@ final class Topics {
   }
 
   /** The server's description of a topic, with the time of the answer. */
-  record Topic(String cluster, int partitions, long atNanos) {}
+  record KnownTopic(String cluster, int partitions, long atNanos) {}
 
   /** Returns the topic. Waits for the server's answer only if the topic is not known. */
-  Topic find(String name, Duration within) {
-    Topic last = known(name);
+  KnownTopic find(String name, Duration within) {
+    KnownTopic last = known(name);
     return last == null ? ask(name, within) : last;
   }
 
   /** Returns the last description of the topic, or null. Does not wait. */
-  @Nullable Topic known(String name) {
-    Topic last = known.get(name);
+  @Nullable KnownTopic known(String name) {
+    KnownTopic last = known.get(name);
     if (last != null
         && nanoClock.getAsLong() - last.atNanos >= FRESH_NANOS
         && refreshing.add(name)) {
@@ -74,7 +74,7 @@ final class Topics {
     }
   }
 
-  private Topic ask(String name, Duration within) {
+  private KnownTopic ask(String name, Duration within) {
     Request request = Request.get("topic", name).query("cluster", cluster);
     request.timeout(within.compareTo(ATTEMPT) < 0 ? within.plusMillis(1) : ATTEMPT);
     Map<String, Object> answer = backoff.send(transport, request, within).json();
@@ -83,7 +83,7 @@ final class Topics {
         || !(answer.get("cluster") instanceof String home)) {
       throw OttlaException.noAnswer("bad_answer", "The answer does not describe a topic.", null);
     }
-    Topic topic = new Topic(home, partitions.size(), nanoClock.getAsLong());
+    KnownTopic topic = new KnownTopic(home, partitions.size(), nanoClock.getAsLong());
     known.put(name, topic);
     return topic;
   }

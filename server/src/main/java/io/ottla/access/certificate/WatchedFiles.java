@@ -17,7 +17,7 @@ final class WatchedFiles {
   private static final Logger LOG = LoggerFactory.getLogger(WatchedFiles.class);
 
   private final List<Path> files;
-  private final Reading reading;
+  private final Reload reading;
 
   /** The times of the files that were read last. */
   private List<FileTime> readAt = List.of();
@@ -27,12 +27,12 @@ final class WatchedFiles {
 
   /** Reads the files and uses what they contain. */
   @FunctionalInterface
-  interface Reading {
+  interface Reload {
     /** Throws if a file is not right; then nothing is changed. */
     void read() throws IOException;
   }
 
-  WatchedFiles(List<Path> files, Reading reading) {
+  WatchedFiles(List<Path> files, Reload reading) {
     this.files = files;
     this.reading = reading;
   }

@@ -9,11 +9,11 @@ public interface Agreement {
    * Replaces the text of the file of tokens, here and on all other nodes.
    *
    * @return false if the file has another text than {@code before} by now; nothing was changed then
-   * @throws RefusedException if the new text cannot be shared; nothing was changed then
+   * @throws TokenRefusedException if the new text cannot be shared; nothing was changed then
    * @throws NotAgreedException if the nodes have not agreed in time. This file is as it was, but
    *     they may still agree on the change
    */
-  boolean replace(String before, String after) throws IOException, RefusedException;
+  boolean replace(String before, String after) throws IOException, TokenRefusedException;
 
   /** Signals that the nodes have not agreed in time. */
   final class NotAgreedException extends IOException {

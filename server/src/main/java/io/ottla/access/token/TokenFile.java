@@ -73,9 +73,9 @@ public final class TokenFile {
 
   /** A change of all tokens. */
   @FunctionalInterface
-  interface Change {
+  interface TokenChange {
     /** Returns the tokens after the change. */
-    List<Token> of(List<Token> before) throws RefusedException;
+    List<Token> of(List<Token> before) throws TokenRefusedException;
   }
 
   private record Content(int version, List<Line> tokens) {}
@@ -216,7 +216,7 @@ public final class TokenFile {
    * Replaces the tokens by what {@code change} makes of them, durably. A missing file counts as one
    * without tokens. If the change is refused, nothing is changed.
    */
-  void change(Change change) throws IOException, RefusedException {
+  void change(TokenChange change) throws IOException, TokenRefusedException {
     locked(
         () -> {
           List<Token> changed = change.of(exists() ? read() : List.of());
@@ -225,7 +225,7 @@ public final class TokenFile {
   }
 
   /** Returns the text that the file would have after a change, and changes nothing. */
-  String changed(String before, Change change) throws IOException, RefusedException {
+  String changed(String before, TokenChange change) throws IOException, TokenRefusedException {
     List<Token> tokens = parse(before.getBytes(StandardCharsets.UTF_8));
     return new String(bytes(change.of(tokens)), StandardCharsets.UTF_8);
   }
@@ -235,12 +235,12 @@ public final class TokenFile {
   }
 
   /** A step that may change the file. */
-  private interface Step<E extends Exception> {
+  private interface FileStep<E extends Exception> {
     void run() throws IOException, E;
   }
 
   /** Runs a step while nobody else changes the file, neither here nor in another process. */
-  private <E extends Exception> void locked(Step<E> step) throws IOException, E {
+  private <E extends Exception> void locked(FileStep<E> step) throws IOException, E {
     ONE_CHANGE_AT_A_TIME.lock();
     try {
       disk.createDirectories(path.getParent());

@@ -47,13 +47,13 @@ public final class TokenWatch implements Authenticator, AutoCloseable {
   private volatile Map<String, Token> byId = Map.of();
 
   /** The state of the file when it was last read. Used by the watch, after the start. */
-  private @Nullable Stamp read;
+  private @Nullable FileStamp read;
 
   /** The last failure that was logged; empty after a success. Used by the watch. */
   private String complained = "";
 
   /** Tells two contents of the file apart. Each change of a token makes a new file. */
-  private record Stamp(FileTime modified, long sizeBytes, @Nullable Object key) {}
+  private record FileStamp(FileTime modified, long sizeBytes, @Nullable Object key) {}
 
   private TokenWatch(TokenFile file, InstantSource clock) {
     this.file = file;
@@ -90,7 +90,7 @@ public final class TokenWatch implements Authenticator, AutoCloseable {
 
   private void readIfChanged() throws IOException {
     BasicFileAttributes now = Files.readAttributes(file.path(), BasicFileAttributes.class);
-    Stamp stamp = new Stamp(now.lastModifiedTime(), now.size(), now.fileKey());
+    FileStamp stamp = new FileStamp(now.lastModifiedTime(), now.size(), now.fileKey());
     if (stamp.equals(read)) {
       return;
     }

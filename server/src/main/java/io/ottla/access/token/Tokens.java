@@ -39,7 +39,7 @@ public final class Tokens {
     agreement = ofAllNodes;
   }
 
-  private void change(TokenFile.Change change) throws IOException, RefusedException {
+  private void change(TokenFile.TokenChange change) throws IOException, TokenRefusedException {
     Agreement ofAllNodes = agreement;
     if (ofAllNodes == null) {
       file.change(change);
@@ -73,13 +73,13 @@ public final class Tokens {
    * @param lifetime the time after which the token expires; empty for never
    */
   public Created create(String name, Rights rights, Optional<Duration> lifetime)
-      throws IOException, RefusedException {
+      throws IOException, TokenRefusedException {
     return create(name, rights, RateLimits.NONE, lifetime);
   }
 
   /** Creates a token whose users may use no more than this in a second. */
   public Created create(String name, Rights rights, RateLimits limits, Optional<Duration> lifetime)
-      throws IOException, RefusedException {
+      throws IOException, TokenRefusedException {
     Secret secret = Secret.random();
     Instant now = clock.instant();
     Token token =
@@ -100,22 +100,23 @@ public final class Tokens {
 
   /** Returns the tokens with one more. The name of an expired token may be used again. */
   private static List<Token> with(List<Token> before, Token token, Instant now)
-      throws RefusedException {
+      throws TokenRefusedException {
     List<Token> after = new ArrayList<>(before);
     after.removeIf(old -> old.name().equals(token.name()) && old.isExpired(now));
     if (after.stream().anyMatch(old -> old.name().equals(token.name()))) {
-      throw new RefusedException(
+      throw new TokenRefusedException(
           "there is a token " + token.name() + " already: revoke it first, or take another name");
     }
     if (after.size() >= MAX_TOKENS) {
-      throw new RefusedException("there are " + MAX_TOKENS + " tokens already: revoke some first");
+      throw new TokenRefusedException(
+          "there are " + MAX_TOKENS + " tokens already: revoke some first");
     }
     after.add(token);
     return after;
   }
 
   /** Revokes the token with this name, or else the one with this id. Returns the token. */
-  public Token revoke(String nameOrId) throws IOException, RefusedException {
+  public Token revoke(String nameOrId) throws IOException, TokenRefusedException {
     List<Token> revoked = new ArrayList<>();
     change(
         before -> {
@@ -124,7 +125,7 @@ public final class Tokens {
                   .filter(token -> token.name().equals(nameOrId))
                   .findAny()
                   .or(() -> before.stream().filter(t -> t.id().equals(nameOrId)).findAny())
-                  .orElseThrow(() -> new RefusedException("there is no token " + nameOrId));
+                  .orElseThrow(() -> new TokenRefusedException("there is no token " + nameOrId));
           revoked.add(found);
           return before.stream().filter(token -> !token.id().equals(found.id())).toList();
         });

@@ -59,7 +59,7 @@ public final class AdministerNodes {
     try {
       nodes.get().replace(id);
       return Answer.ok(all(""));
-    } catch (Nodes.RefusedException e) {
+    } catch (Nodes.CommandRefusedException e) {
       return Answer.refused(Refusal.of(RefusalCode.NOT_ENOUGH_NODES, e.getMessage()));
     } catch (IOException e) {
       return Answer.refused(RefusalCode.NOT_COMMITTED, e.getMessage());

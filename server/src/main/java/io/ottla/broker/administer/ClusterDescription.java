@@ -49,5 +49,5 @@ public record ClusterDescription(
       BrokerState state,
       String directory,
       Optional<String> reason,
-      Optional<SpaceWatch.Reading> space) {}
+      Optional<SpaceWatch.MeasuredSpace> space) {}
 }

@@ -9,7 +9,7 @@ import io.ottla.broker.host.Broker;
 import io.ottla.broker.host.BrokerState;
 import io.ottla.broker.host.Cluster;
 import io.ottla.broker.host.Deployment;
-import io.ottla.broker.node.BrokerControl.Action;
+import io.ottla.broker.node.BrokerControl.BrokerAction;
 import io.ottla.broker.port.KafkaPorts;
 import io.ottla.metadata.ClusterIdentity;
 import io.ottla.metadata.Names;
@@ -91,7 +91,7 @@ public final class Clusters {
     }
     String logDirectory = request.logDirectory().orElse(request.name());
     return deployment.createCluster(
-        new Deployment.Wanted(
+        new Deployment.WantedCluster(
             request.name(),
             brokers,
             logDirectory,
@@ -140,8 +140,8 @@ public final class Clusters {
         cluster,
         brokerId,
         switch (mode) {
-          case CLEAN -> Action.STOP;
-          case CRASH -> Action.CRASH;
+          case CLEAN -> BrokerAction.STOP;
+          case CRASH -> BrokerAction.CRASH;
         });
   }
 
@@ -150,10 +150,10 @@ public final class Clusters {
    * without further requests.
    */
   public Answer<BrokerDescription> startBroker(String cluster, int brokerId) {
-    return control(cluster, brokerId, Action.START);
+    return control(cluster, brokerId, BrokerAction.START);
   }
 
-  private Answer<BrokerDescription> control(String cluster, int brokerId, Action action) {
+  private Answer<BrokerDescription> control(String cluster, int brokerId, BrokerAction action) {
     return find(cluster, brokerId)
         .then(
             found -> {
@@ -166,11 +166,11 @@ public final class Clusters {
   }
 
   /** Returns the state of the broker now. Other nodes report it a moment later. */
-  private static BrokerState after(FoundBroker found, Action action) {
+  private static BrokerState after(FoundBroker found, BrokerAction action) {
     if (found.cluster.places().isHere(found.broker)) {
       return found.broker.state();
     }
-    return action == Action.START ? BrokerState.RUNNING : BrokerState.STOPPED;
+    return action == BrokerAction.START ? BrokerState.RUNNING : BrokerState.STOPPED;
   }
 
   private record FoundBroker(Cluster cluster, Broker broker) {}

@@ -83,7 +83,7 @@ public final class Readiness {
   private List<String> damaged() {
     List<String> reasons = new ArrayList<>();
     for (NotServed cluster : deployment.notServed()) {
-      if (cluster.state() == NotServed.State.DAMAGED) {
+      if (cluster.state() == NotServed.NotServedState.DAMAGED) {
         reasons.add(
             "the cluster in log_directory "
                 + cluster.logDirectory()

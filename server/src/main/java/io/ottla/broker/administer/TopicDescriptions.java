@@ -6,7 +6,7 @@ import io.ottla.broker.host.Broker;
 import io.ottla.broker.host.Cluster;
 import io.ottla.broker.host.ClusterDataGroup;
 import io.ottla.broker.layout.ClusterLayout;
-import io.ottla.broker.node.PartitionExtents.Held;
+import io.ottla.broker.node.PartitionExtents.ReplicaExtent;
 import io.ottla.broker.serve.Permit;
 import io.ottla.broker.store.PartitionReader.Extent;
 import io.ottla.metadata.Topic;
@@ -25,7 +25,7 @@ final class TopicDescriptions {
 
   /** Returns every topic of a cluster that the permit covers, by name. */
   static List<TopicDescription> all(Cluster cluster, Permit permit) {
-    Map<Integer, List<Held>> elsewhere = cluster.places().heldElsewhere(Optional.empty());
+    Map<Integer, List<ReplicaExtent>> elsewhere = cluster.places().heldElsewhere(Optional.empty());
     return cluster.view().topics().stream()
         .filter(topic -> permit.coversTopic(cluster.name(), topic.name()))
         .sorted(Comparator.comparing(Topic::name))
@@ -41,11 +41,12 @@ final class TopicDescriptions {
   /** A replica on another node. */
   private record Elsewhere(int broker, int partition) {}
 
-  private static Map<Elsewhere, Extent> extents(Topic topic, Map<Integer, List<Held>> elsewhere) {
+  private static Map<Elsewhere, Extent> extents(
+      Topic topic, Map<Integer, List<ReplicaExtent>> elsewhere) {
     Map<Elsewhere, Extent> extents = new HashMap<>();
     elsewhere.forEach(
         (broker, all) -> {
-          for (Held held : all) {
+          for (ReplicaExtent held : all) {
             if (held.topicId().equals(topic.id())) {
               extents.put(new Elsewhere(broker, held.partition()), held.extent());
             }

@@ -1,10 +1,10 @@
 package io.ottla.broker.backup;
 
 import io.ottla.backup.BackupHeading;
-import io.ottla.backup.BackupHeading.Range;
+import io.ottla.backup.BackupHeading.BackedUpRange;
 import io.ottla.backup.BackupWriter;
 import io.ottla.backup.GroupCommits;
-import io.ottla.backup.GroupCommits.Commit;
+import io.ottla.backup.GroupCommits.BackedUpCommit;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.coordinate.LeaderBounds;
 import io.ottla.broker.host.Cluster;
@@ -69,7 +69,7 @@ public final class ClusterBackup implements AutoCloseable {
   private final List<Group> groups;
   private final BackupHeading heading;
   private final Runnable onClose;
-  private final Pace pace;
+  private final BackupPace pace;
   private final CountDownLatch ended = new CountDownLatch(1);
 
   /** The partitions that are not written yet. Used by the writing thread. */
@@ -102,7 +102,7 @@ public final class ClusterBackup implements AutoCloseable {
     this.groups = List.copyOf(groups);
     this.heading = heading;
     this.held = held;
-    this.pace = new Pace(bytesPerSecond, ended);
+    this.pace = new BackupPace(bytesPerSecond, ended);
     this.onClose = onClose;
   }
 
@@ -188,7 +188,7 @@ public final class ClusterBackup implements AutoCloseable {
   private void write(int topicIndex, int partition, BackupWriter writer)
       throws IOException, InterruptedException, GivenUpException {
     Topic topic = topics.get(topicIndex);
-    Range range = heading.topics().get(topicIndex).partitions().get(partition);
+    BackedUpRange range = heading.topics().get(topicIndex).partitions().get(partition);
     long offset = range.startOffset();
     while (offset < range.endOffset()) {
       Optional<ByteBuffer> read = read(topic, partition, offset);
@@ -265,13 +265,14 @@ public final class ClusterBackup implements AutoCloseable {
   }
 
   private void writeGroups(BackupWriter writer) throws IOException {
-    Map<TopicPartition, Commit> ends = new HashMap<>();
+    Map<TopicPartition, BackedUpCommit> ends = new HashMap<>();
     for (int topic = 0; topic < topics.size(); topic++) {
-      List<Range> ranges = heading.topics().get(topic).partitions();
+      List<BackedUpRange> ranges = heading.topics().get(topic).partitions();
       for (int partition = 0; partition < ranges.size(); partition++) {
         ends.put(
             new TopicPartition(topics.get(topic).id(), partition),
-            new Commit(topics.get(topic).name(), partition, ranges.get(partition).endOffset(), ""));
+            new BackedUpCommit(
+                topics.get(topic).name(), partition, ranges.get(partition).endOffset(), ""));
       }
     }
     for (Group group : groups) {
@@ -280,15 +281,15 @@ public final class ClusterBackup implements AutoCloseable {
   }
 
   private static void write(
-      Group group, Map<TopicPartition, Commit> ends, LogBounds bounds, BackupWriter writer)
+      Group group, Map<TopicPartition, BackedUpCommit> ends, LogBounds bounds, BackupWriter writer)
       throws IOException {
-    List<Commit> commits = new ArrayList<>();
+    List<BackedUpCommit> commits = new ArrayList<>();
     for (Map.Entry<TopicPartition, CommittedOffset> entry : group.offsets().entrySet()) {
-      Commit end = ends.get(entry.getKey());
+      BackedUpCommit end = ends.get(entry.getKey());
       if (end != null && entry.getValue().offset() >= 0) {
         CommittedOffset committed = entry.getValue();
         long offset = Math.min(bounds.stillIs(entry.getKey(), committed), end.offset());
-        commits.add(new Commit(end.topic(), end.partition(), offset, committed.metadata()));
+        commits.add(new BackedUpCommit(end.topic(), end.partition(), offset, committed.metadata()));
       }
       if (commits.size() == COMMITS_PER_LINE) {
         writer.group(new GroupCommits(group.name(), commits));

@@ -1,7 +1,7 @@
 package io.ottla.broker.backup;
 
 import io.ottla.backup.BackupHeading;
-import io.ottla.backup.BackupHeading.Range;
+import io.ottla.backup.BackupHeading.BackedUpRange;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.coordinate.GroupRefusals;
@@ -44,15 +44,15 @@ final class Cut {
         return Answer.refused(refusal.get());
       }
     }
-    List<BackupHeading.Topic> described = new ArrayList<>();
+    List<BackupHeading.BackedUpTopic> described = new ArrayList<>();
     for (Topic topic : topics) {
-      List<Range> ranges = new ArrayList<>();
+      List<BackedUpRange> ranges = new ArrayList<>();
       for (int partition = 0; partition < topic.partitions(); partition++) {
         int number = partition;
-        Answer<Range> range = LeaderWait.in(cluster, () -> range(cluster, topic, number));
+        Answer<BackedUpRange> range = LeaderWait.in(cluster, () -> range(cluster, topic, number));
         switch (range) {
-          case Answer.Ok<Range>(Range found) -> ranges.add(found);
-          case Answer.Refused<Range>(Refusal refusal) -> {
+          case Answer.Ok<BackedUpRange>(BackedUpRange found) -> ranges.add(found);
+          case Answer.Refused<BackedUpRange>(Refusal refusal) -> {
             return Answer.refused(refusal);
           }
         }
@@ -84,7 +84,7 @@ final class Cut {
   }
 
   /** Returns the partition's offsets; none if the partition is about to be created. */
-  private static Answer<Range> range(Cluster cluster, Topic topic, int partition) {
+  private static Answer<BackedUpRange> range(Cluster cluster, Topic topic, int partition) {
     DataGroup group = cluster.dataGroup(topic.groupOfPartition().get(partition));
     Optional<PartitionReader> leader = group.leaderReader();
     return leader.isEmpty()
@@ -93,13 +93,13 @@ final class Cut {
             leader
                 .get()
                 .range(topic.id(), partition)
-                .map(range -> new Range(range.startOffset(), range.endOffset()))
-                .orElse(new Range(0, 0)));
+                .map(range -> new BackedUpRange(range.startOffset(), range.endOffset()))
+                .orElse(new BackedUpRange(0, 0)));
   }
 
-  private static BackupHeading.Topic describe(Topic topic, List<Range> ranges) {
+  private static BackupHeading.BackedUpTopic describe(Topic topic, List<BackedUpRange> ranges) {
     TopicConfig config = topic.config();
-    return new BackupHeading.Topic(
+    return new BackupHeading.BackedUpTopic(
         topic.name(),
         config.retentionHours(),
         config.retentionBytes(),
@@ -111,10 +111,10 @@ final class Cut {
         ranges);
   }
 
-  private static BackupHeading.Cluster describe(Cluster cluster) {
+  private static BackupHeading.BackedUpCluster describe(Cluster cluster) {
     ClusterIdentity identity = cluster.identity();
     ClusterView view = cluster.view();
-    return new BackupHeading.Cluster(
+    return new BackupHeading.BackedUpCluster(
         identity.name(),
         identity.number(),
         identity.brokers().size(),

@@ -2,7 +2,7 @@ package io.ottla.broker.backup;
 
 import io.ottla.backup.BackupContent;
 import io.ottla.backup.BackupHeading;
-import io.ottla.backup.BackupHeading.Range;
+import io.ottla.backup.BackupHeading.BackedUpRange;
 import io.ottla.backup.BackupManifest;
 import io.ottla.backup.GroupCommits;
 import io.ottla.broker.administer.Clusters;
@@ -71,9 +71,9 @@ final class Restoration implements BackupContent, AutoCloseable {
   private final RestoreBackup.RestoreRequest request;
 
   /** The parts that exist once the heading is read. */
-  private @Nullable Target target;
+  private @Nullable RestoreTarget target;
 
-  private record Target(
+  private record RestoreTarget(
       Cluster cluster,
       BackupHeading heading,
       RestorePlan plan,
@@ -95,19 +95,21 @@ final class Restoration implements BackupContent, AutoCloseable {
     RestorePlan plan = RestorePlan.of(cluster, heading, request);
     RestoreCommits commits = new RestoreCommits(cluster, coordinators);
     for (int i = 0; i < plan.topics().size(); i++) {
-      BackupHeading.Topic from = heading.topics().get(i);
+      BackupHeading.BackedUpTopic from = heading.topics().get(i);
       plan.topics().get(i).ifPresent(topic -> addCommits(commits, from, topic));
     }
     target =
-        new Target(cluster, heading, plan, new RestoreEntries(cluster), commits, new HashSet<>());
+        new RestoreTarget(
+            cluster, heading, plan, new RestoreEntries(cluster), commits, new HashSet<>());
     cluster.restoredHere(true);
     var _ = value(cluster.submit(new MetadataCommand.BeginRestore(plan.restored()), TIMEOUT));
     LOG.info("restore begins: cluster={} topics={}", cluster.name(), plan.restored().size());
   }
 
-  private static void addCommits(RestoreCommits commits, BackupHeading.Topic from, Topic topic) {
+  private static void addCommits(
+      RestoreCommits commits, BackupHeading.BackedUpTopic from, Topic topic) {
     for (int partition = 0; partition < topic.partitions(); partition++) {
-      Range range = from.partitions().get(partition);
+      BackedUpRange range = from.partitions().get(partition);
       commits.add(
           from.name(),
           topic.name(),
@@ -117,19 +119,19 @@ final class Restoration implements BackupContent, AutoCloseable {
   }
 
   /** Returns the cluster that gets the topics, and creates it if it does not exist. */
-  private Cluster cluster(BackupHeading.Cluster from) throws RefusedException {
+  private Cluster cluster(BackupHeading.BackedUpCluster from) throws RestoreRefusedException {
     String name = request.cluster().orElse(from.name());
     switch (deployment.readyCluster(Optional.of(name))) {
       case Answer.Ok<Cluster>(Cluster cluster) -> {
         if (!cluster.viewIsCurrent()) {
-          throw new RefusedException(
+          throw new RestoreRefusedException(
               Refusal.of(RefusalCode.NOT_READY, "cluster " + name + " is not ready").retrySoon());
         }
         return cluster;
       }
       case Answer.Refused<Cluster>(Refusal refusal) -> {
         if (refusal.code() != RefusalCode.CLUSTER_NOT_FOUND) {
-          throw new RefusedException(refusal);
+          throw new RestoreRefusedException(refusal);
         }
       }
     }
@@ -150,7 +152,8 @@ final class Restoration implements BackupContent, AutoCloseable {
    * Leaves out the ids that the old cluster may have given. A cluster without users' topics may
    * have been created for a restore that ended before this step.
    */
-  private static void skipIds(Cluster cluster, BackupHeading.Cluster from) throws RefusedException {
+  private static void skipIds(Cluster cluster, BackupHeading.BackedUpCluster from)
+      throws RestoreRefusedException {
     if (cluster.view().topics().stream().allMatch(Topic::internal)) {
       var skip =
           new MetadataCommand.SkipIds(
@@ -163,15 +166,15 @@ final class Restoration implements BackupContent, AutoCloseable {
     return Math.clamp(registered, 0, Integer.MAX_VALUE - SKIPPED_IDS) + SKIPPED_IDS;
   }
 
-  private static <T> T value(Answer<T> answer) throws RefusedException {
+  private static <T> T value(Answer<T> answer) throws RestoreRefusedException {
     return switch (answer) {
       case Answer.Ok<T>(T value) -> value;
-      case Answer.Refused<T>(Refusal refusal) -> throw new RefusedException(refusal);
+      case Answer.Refused<T>(Refusal refusal) -> throw new RestoreRefusedException(refusal);
     };
   }
 
-  private Target target() {
-    Target known = target;
+  private RestoreTarget target() {
+    RestoreTarget known = target;
     if (known == null) {
       throw new IllegalStateException("the heading comes first");
     }
@@ -238,7 +241,7 @@ final class Restoration implements BackupContent, AutoCloseable {
     List<Topic> published = new ArrayList<>();
     List<String> leftOut = new ArrayList<>();
     for (int i = 0; i < target().plan().topics().size(); i++) {
-      BackupHeading.Topic from = target().heading().topics().get(i);
+      BackupHeading.BackedUpTopic from = target().heading().topics().get(i);
       Optional<Topic> topic = target().plan().topics().get(i);
       if (topic.isPresent() && manifest.deletedTopics().contains(from.name())) {
         leftOut.add(from.name());
@@ -263,13 +266,13 @@ final class Restoration implements BackupContent, AutoCloseable {
         cluster.name(), published.stream().map(Topic::name).toList(), groups, leftOut);
   }
 
-  private void publish(List<Topic> topics) throws RefusedException {
+  private void publish(List<Topic> topics) throws RestoreRefusedException {
     MetadataResult result = finish(topics.stream().map(Topic::id).toList());
     if (result instanceof MetadataResult.RestoreAbandoned) {
       throw RestoreEntries.abandoned();
     }
     if (result instanceof MetadataResult.TopicExists(Topic topic)) {
-      throw new RefusedException(
+      throw new RestoreRefusedException(
           Refusal.of(
               RefusalCode.TOPIC_EXISTS,
               "topic %s was created while the backup was restored".formatted(topic.name())));
@@ -277,7 +280,7 @@ final class Restoration implements BackupContent, AutoCloseable {
   }
 
   /** Returns how the restore ends. If another node leads by now, the view tells what it decided. */
-  private MetadataResult finish(List<UUID> ids) throws RefusedException {
+  private MetadataResult finish(List<UUID> ids) throws RestoreRefusedException {
     Cluster cluster = target().cluster();
     long startNanos = System.nanoTime();
     while (true) {
@@ -300,7 +303,7 @@ final class Restoration implements BackupContent, AutoCloseable {
   /** Leaves a restore that is still open to the reconciler, which abandons it. */
   @Override
   public void close() {
-    Target known = target;
+    RestoreTarget known = target;
     if (known != null) {
       known.cluster().restoredHere(false);
     }

@@ -78,7 +78,7 @@ public final class RestoreBackup {
     try (Restoration restoration = new Restoration(deployment, coordinators, request)) {
       BackupManifest manifest = BackupReader.read(in, restoration);
       return Answer.ok(restoration.publish(manifest));
-    } catch (RefusedException e) {
+    } catch (RestoreRefusedException e) {
       return Answer.refused(e.refusal());
     } catch (DamagedBackupException e) {
       return Answer.refused(RefusalCode.DAMAGED_BACKUP, String.valueOf(e.getMessage()));

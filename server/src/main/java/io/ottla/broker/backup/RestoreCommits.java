@@ -1,7 +1,7 @@
 package io.ottla.broker.backup;
 
 import io.ottla.backup.GroupCommits;
-import io.ottla.backup.GroupCommits.Commit;
+import io.ottla.backup.GroupCommits.BackedUpCommit;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.coordinate.GroupCoordinators;
@@ -35,13 +35,13 @@ final class RestoreCommits {
   private final GroupCoordinators coordinators;
 
   /** The restored partitions and their offsets, by the topic's name in the backup. */
-  private final Map<String, Map<Integer, Restored>> partitions = new HashMap<>();
+  private final Map<String, Map<Integer, RestoredPartition>> partitions = new HashMap<>();
 
   private final Map<TopicPartition, LogBounds.Bounds> bounds = new HashMap<>();
   private final Queue<CompletableFuture<Answer<?>>> underWay = new ArrayDeque<>();
   private final Set<String> groups = new HashSet<>();
 
-  private record Restored(TopicPartition partition, String topic) {}
+  private record RestoredPartition(TopicPartition partition, String topic) {}
 
   RestoreCommits(Cluster cluster, GroupCoordinators coordinators) {
     this.cluster = cluster;
@@ -57,15 +57,16 @@ final class RestoreCommits {
   void add(String nameInBackup, String topic, TopicPartition partition, LogBounds.Bounds offsets) {
     partitions
         .computeIfAbsent(nameInBackup, _ -> new HashMap<>())
-        .put(partition.partition(), new Restored(partition, topic));
+        .put(partition.partition(), new RestoredPartition(partition, topic));
     bounds.put(partition, offsets);
   }
 
   /** Begins to commit the group's offsets in restored partitions. */
-  void commit(GroupCommits group) throws RefusedException {
+  void commit(GroupCommits group) throws RestoreRefusedException {
     SortedMap<TopicPartition, Target> targets = new TreeMap<>();
-    for (Commit commit : group.offsets()) {
-      Restored restored = partitions.getOrDefault(commit.topic(), Map.of()).get(commit.partition());
+    for (BackedUpCommit commit : group.offsets()) {
+      RestoredPartition restored =
+          partitions.getOrDefault(commit.topic(), Map.of()).get(commit.partition());
       if (restored != null) {
         targets.put(
             restored.partition(), new Target(restored.topic(), commit.offset(), commit.metadata()));
@@ -90,17 +91,17 @@ final class RestoreCommits {
   }
 
   /** Waits until all offsets are committed, and returns the number of groups. */
-  long finish() throws RefusedException {
+  long finish() throws RestoreRefusedException {
     while (!underWay.isEmpty()) {
       await(underWay.remove());
     }
     return groups.size();
   }
 
-  private static void await(CompletableFuture<Answer<?>> commit) throws RefusedException {
+  private static void await(CompletableFuture<Answer<?>> commit) throws RestoreRefusedException {
     try {
       if (commit.join() instanceof Answer.Refused<?>(Refusal refusal)) {
-        throw new RefusedException(refusal);
+        throw new RestoreRefusedException(refusal);
       }
     } catch (CompletionException e) {
       throw new IllegalStateException("a commit was not restored", e.getCause());

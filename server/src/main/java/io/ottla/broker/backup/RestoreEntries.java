@@ -33,10 +33,10 @@ final class RestoreEntries {
   /**
    * Applies commands of one partition together.
    *
-   * @throws RefusedException if the group takes them in no attempt, or its disks are full
+   * @throws RestoreRefusedException if the group takes them in no attempt, or its disks are full
    */
   void apply(int group, List<? extends OfPartition> commands)
-      throws RefusedException, InterruptedIOException {
+      throws RestoreRefusedException, InterruptedIOException {
     DataGroup dataGroup = cluster.dataGroup(group);
     PartitionId partition =
         new PartitionId(commands.getFirst().topicId(), commands.getFirst().partition());
@@ -46,7 +46,7 @@ final class RestoreEntries {
         requireOpen(partition.topicId());
         Optional<String> shortage = dataGroup.shortage();
         if (shortage.isPresent()) {
-          throw new RefusedException(Refusal.diskFull(shortage.get()));
+          throw new RestoreRefusedException(Refusal.diskFull(shortage.get()));
         }
         String reason =
             switch (dataGroup.accumulator().submitAndAwait(commands)) {
@@ -59,7 +59,7 @@ final class RestoreEntries {
           return;
         }
         if (System.nanoTime() - startNanos > PATIENCE.toNanos()) {
-          throw new RefusedException(
+          throw new RestoreRefusedException(
               Refusal.of(RefusalCode.NOT_READY, "data group %d: %s".formatted(group, reason)));
         }
         waiter.await(PAUSE.toNanos());
@@ -71,22 +71,22 @@ final class RestoreEntries {
   }
 
   /** Throws if the metadata has abandoned the restore of this topic. */
-  void requireOpen(UUID topicId) throws RefusedException {
+  void requireOpen(UUID topicId) throws RestoreRefusedException {
     if (cluster.view().restoring(topicId).isEmpty()) {
       throw abandoned();
     }
   }
 
   /** Returns the refusal of a restore that the metadata has abandoned. */
-  static RefusedException abandoned() {
-    return new RefusedException(
+  static RestoreRefusedException abandoned() {
+    return new RestoreRefusedException(
         Refusal.of(
             RefusalCode.NOT_READY,
             "another node has led meanwhile, so nothing was restored: send the backup again"));
   }
 
   /** Checks the invariant of a restore: the store refuses no batch at its old offset. */
-  private static String reasonToRepeat(Outcome.NotAppended refused) throws RefusedException {
+  private static String reasonToRepeat(Outcome.NotAppended refused) throws RestoreRefusedException {
     return switch (refused.reason()) {
       case NO_SUCH_PARTITION -> throw abandoned(); // the view here may not show it yet
       case INVALID_BATCH, DOES_NOT_APPLY ->

@@ -41,11 +41,12 @@ record RestorePlan(List<Optional<Topic>> topics) {
   /**
    * Returns the plan for a cluster, which the restore does not change yet.
    *
-   * @throws RefusedException if the request does not fit the backup, or a topic exists already
+   * @throws RestoreRefusedException if the request does not fit the backup, or a topic exists
+   *     already
    */
   static RestorePlan of(
       Cluster cluster, BackupHeading heading, RestoreBackup.RestoreRequest request)
-      throws RefusedException {
+      throws RestoreRefusedException {
     Set<String> wanted = new HashSet<>(request.topics());
     heading.topics().forEach(topic -> wanted.remove(topic.name()));
     if (!wanted.isEmpty()) {
@@ -64,7 +65,7 @@ record RestorePlan(List<Optional<Topic>> topics) {
     List<Optional<Topic>> topics = new ArrayList<>();
     Set<String> names = new HashSet<>();
     long placed = cluster.view().topics().stream().mapToLong(Topic::partitions).sum();
-    for (BackupHeading.Topic each : heading.topics()) {
+    for (BackupHeading.BackedUpTopic each : heading.topics()) {
       if (!request.topics().isEmpty() && !request.topics().contains(each.name())) {
         topics.add(Optional.empty());
         continue;
@@ -86,11 +87,11 @@ record RestorePlan(List<Optional<Topic>> topics) {
   }
 
   /** Checks that the process has memory for the partitions, and that one entry holds all topics. */
-  private void checkSize(Cluster cluster) throws RefusedException {
+  private void checkSize(Cluster cluster) throws RestoreRefusedException {
     int partitions = restored().stream().mapToInt(Topic::partitions).sum();
     Optional<Refusal> refusal = cluster.refusalOfPartitions(partitions);
     if (refusal.isPresent()) {
-      throw new RefusedException(refusal.get());
+      throw new RestoreRefusedException(refusal.get());
     }
     int sizeBytes = MetadataCodec.encode(new MetadataCommand.BeginRestore(restored())).remaining();
     if (sizeBytes > ReplicationGroup.MAX_PAYLOAD_BYTES) {
@@ -100,8 +101,8 @@ record RestorePlan(List<Optional<Topic>> topics) {
   }
 
   private static Topic topic(
-      Cluster cluster, BackupHeading.Topic from, String name, long placedBefore)
-      throws RefusedException {
+      Cluster cluster, BackupHeading.BackedUpTopic from, String name, long placedBefore)
+      throws RestoreRefusedException {
     if (!Names.isTopicName(name) || Names.isInternal(name)) {
       throw refused(
           RefusalCode.INVALID_REQUEST,
@@ -132,7 +133,7 @@ record RestorePlan(List<Optional<Topic>> topics) {
   }
 
   private static <T> T find(T[] values, Function<T, String> text, String wanted)
-      throws RefusedException {
+      throws RestoreRefusedException {
     return Stream.of(values)
         .filter(value -> text.apply(value).equals(wanted))
         .findFirst()
@@ -144,7 +145,7 @@ record RestorePlan(List<Optional<Topic>> topics) {
                     "topics"));
   }
 
-  private static RefusedException refused(RefusalCode code, String detail, String field) {
-    return new RefusedException(Refusal.of(code, detail).inField(field));
+  private static RestoreRefusedException refused(RefusalCode code, String detail, String field) {
+    return new RestoreRefusedException(Refusal.of(code, detail).inField(field));
   }
 }

@@ -17,8 +17,8 @@ public record ConsumerMembership(
     long consumerId,
     String group,
     int generation,
-    List<PollResult.TopicPartition> assignment,
-    List<PollResult.TopicPartition> revoking) {
+    List<PollResult.NamedPartition> assignment,
+    List<PollResult.NamedPartition> revoking) {
 
   static ConsumerMembership of(FoundConsumer found, Membership membership) {
     Consumer consumer = found.consumer();

@@ -1,7 +1,6 @@
 package io.ottla.broker.consumer;
 
-import io.ottla.broker.fetch.StartFrom;
-import io.ottla.broker.fetch.StartOffsets;
+import io.ottla.groups.state.StartFrom;
 import io.ottla.groups.state.Subscription;
 import java.util.List;
 
@@ -20,13 +19,13 @@ public record ConsumerSettings(
   }
 
   Subscription toGroups() {
-    return new Subscription(topics, StartOffsets.toGroups(from), sessionTimeoutMs, autoCommit);
+    return new Subscription(topics, from, sessionTimeoutMs, autoCommit);
   }
 
   static ConsumerSettings ofGroups(Subscription subscription) {
     return new ConsumerSettings(
         subscription.topics(),
-        StartOffsets.ofGroups(subscription.from()),
+        subscription.from(),
         subscription.sessionTimeoutMs(),
         subscription.autoCommit());
   }

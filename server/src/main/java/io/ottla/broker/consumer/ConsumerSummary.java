@@ -23,12 +23,12 @@ public record ConsumerSummary(
     String group,
     String cluster,
     String protocol,
-    Optional<Client> client,
+    Optional<ClientSummary> client,
     boolean active,
     long lastSeenMs,
     List<String> topics,
     int partitions) {
 
   /** A program that uses one of Kafka's clients, as that client describes it. */
-  public record Client(String id, String address) {}
+  public record ClientSummary(String id, String address) {}
 }

@@ -2,7 +2,7 @@ package io.ottla.broker.consumer;
 
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
-import io.ottla.broker.consumer.ConsumerSummary.Client;
+import io.ottla.broker.consumer.ConsumerSummary.ClientSummary;
 import io.ottla.broker.coordinate.ConsumerLookup;
 import io.ottla.broker.coordinate.ConsumerLookup.FoundConsumer;
 import io.ottla.broker.coordinate.CoordinatorRunner;
@@ -31,8 +31,8 @@ import java.util.TreeMap;
 
 /** Describes one consumer, or lists the members of all groups. Thread-safe. */
 public final class DescribeConsumers {
-  private static final Comparator<Seen> LAST_SEEN_FIRST =
-      Comparator.comparingLong(Seen::lastSeenMs)
+  private static final Comparator<SeenMember> LAST_SEEN_FIRST =
+      Comparator.comparingLong(SeenMember::lastSeenMs)
           .reversed()
           .thenComparing(seen -> seen.name().group())
           .thenComparing(seen -> seen.name().memberId());
@@ -48,7 +48,7 @@ public final class DescribeConsumers {
   }
 
   /** A member of a group, before anything else about it is looked up. */
-  private record Seen(String cluster, MemberName name, Member member, long lastSeenMs) {}
+  private record SeenMember(String cluster, MemberName name, Member member, long lastSeenMs) {}
 
   /**
    * Returns the consumers that were seen last, the latest first.
@@ -66,12 +66,12 @@ public final class DescribeConsumers {
 
   private Answer<List<ConsumerSummary>> lastSeen(
       List<ServingCluster> clusters, Optional<String> group, int most) {
-    List<Seen> all = new ArrayList<>();
+    List<SeenMember> all = new ArrayList<>();
     for (ServingCluster cluster : clusters) {
       for (DataGroup dataGroup : cluster.dataGroups()) {
         switch (LeaderWait.in(cluster, () -> members(cluster, dataGroup, group))) {
-          case Answer.Ok<List<Seen>>(List<Seen> more) -> all.addAll(more);
-          case Answer.Refused<List<Seen>>(Refusal refusal) -> {
+          case Answer.Ok<List<SeenMember>>(List<SeenMember> more) -> all.addAll(more);
+          case Answer.Refused<List<SeenMember>>(Refusal refusal) -> {
             return Answer.refused(refusal);
           }
         }
@@ -81,7 +81,7 @@ public final class DescribeConsumers {
   }
 
   /** Returns the members of the groups that one coordinator has. */
-  private Answer<List<Seen>> members(
+  private Answer<List<SeenMember>> members(
       ServingCluster cluster, DataGroup dataGroup, Optional<String> wanted) {
     CoordinatorRunner runner = coordinators.of(cluster, dataGroup);
     Optional<GroupView> groups = runner.groups();
@@ -101,22 +101,23 @@ public final class DescribeConsumers {
         .then(granted -> Answer.ok(seen(cluster.name(), members, granted.value())));
   }
 
-  private static List<Seen> seen(
+  private static List<SeenMember> seen(
       String cluster, Map<MemberName, Member> members, Map<MemberName, Long> timesMs) {
-    List<Seen> seen = new ArrayList<>();
+    List<SeenMember> seen = new ArrayList<>();
     members.forEach(
         (name, member) ->
             seen.add(
-                new Seen(cluster, name, member, timesMs.getOrDefault(name, member.sinceMs()))));
+                new SeenMember(
+                    cluster, name, member, timesMs.getOrDefault(name, member.sinceMs()))));
     return seen;
   }
 
-  private ConsumerSummary describe(Seen seen) {
+  private ConsumerSummary describe(SeenMember seen) {
     Member member = seen.member();
     Permit permit = directory.permit();
     return new ConsumerSummary(
         member.id(),
-        DescribeGroups.consumerId(member),
+        DescribeConsumerGroups.consumerId(member),
         seen.name().group(),
         seen.cluster(),
         member.protocol(),
@@ -129,12 +130,13 @@ public final class DescribeConsumers {
         member.owned().size());
   }
 
-  private static Optional<Client> client(Member member) {
+  private static Optional<ClientSummary> client(Member member) {
     if (member.protocol().equals(GroupHeader.OTTLA)) {
       return Optional.empty();
     }
     ConsumerMetadata metadata = ConsumerMetadata.of(member);
-    return Optional.of(new Client(metadata.clientId(), metadata.host().replaceFirst("^/", "")));
+    return Optional.of(
+        new ClientSummary(metadata.clientId(), metadata.host().replaceFirst("^/", "")));
   }
 
   /** Returns the consumer as its group's coordinator has recorded it. */

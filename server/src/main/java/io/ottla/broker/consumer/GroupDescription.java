@@ -45,8 +45,8 @@ public record GroupDescription(
       OptionalLong consumerId,
       boolean active,
       ConsumerSettings settings,
-      List<PollResult.TopicPartition> assignment,
-      List<PollResult.TopicPartition> revoking) {}
+      List<PollResult.NamedPartition> assignment,
+      List<PollResult.NamedPartition> revoking) {}
 
   /**
    * A partition of the group.

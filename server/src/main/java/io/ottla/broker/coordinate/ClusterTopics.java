@@ -3,8 +3,8 @@ package io.ottla.broker.coordinate;
 import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.store.PartitionReader;
+import io.ottla.groups.decision.ExistingTopics;
 import io.ottla.groups.decision.LogBounds;
-import io.ottla.groups.decision.Topics;
 import io.ottla.groups.state.TopicPartition;
 import io.ottla.metadata.ClusterView;
 import io.ottla.metadata.Topic;
@@ -13,7 +13,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** The topics of a cluster, as decisions about groups see them. Immutable. */
-public final class ClusterTopics implements Topics {
+public final class ClusterTopics implements ExistingTopics {
   private final ServingCluster cluster;
   private final ClusterView view;
   private final boolean certain;

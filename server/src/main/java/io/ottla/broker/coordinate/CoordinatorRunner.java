@@ -5,7 +5,7 @@ import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.append.Share;
-import io.ottla.broker.coordinate.DecidedRound.Fate;
+import io.ottla.broker.coordinate.DecidedRound.RoundFate;
 import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
@@ -119,7 +119,7 @@ public final class CoordinatorRunner {
   }
 
   /** A granted value and the coordinator that granted it. */
-  public record Granted<T>(T value, Coordination coordination) {}
+  public record GrantedValue<T>(T value, Coordination coordination) {}
 
   /** Returns the waiting polls of the groups' members. */
   public WaitingPolls polls() {
@@ -130,12 +130,12 @@ public final class CoordinatorRunner {
    * Decides, and waits until the decision is committed. If there is no leader, it first waits for
    * one. Leadership moves within a second or two, and nothing is decided in the meantime.
    */
-  public <T> Answer<Granted<T>> decide(Function<DecisionContext, Decision<T>> decide) {
+  public <T> Answer<GrantedValue<T>> decide(Function<DecisionContext, Decision<T>> decide) {
     return LeaderWait.in(cluster, () -> decideNow(decide));
   }
 
   /** Decides like {@link #decide}, but does not wait for a leader. */
-  <T> Answer<Granted<T>> decideNow(Function<DecisionContext, Decision<T>> decide) {
+  <T> Answer<GrantedValue<T>> decideNow(Function<DecisionContext, Decision<T>> decide) {
     return decide(Optional.empty(), decide);
   }
 
@@ -194,7 +194,7 @@ public final class CoordinatorRunner {
     return Optional.of(led.get().groups());
   }
 
-  private <T> Answer<Granted<T>> decide(
+  private <T> Answer<GrantedValue<T>> decide(
       Optional<Coordination> expected, Function<DecisionContext, Decision<T>> decide) {
     Optional<Leadership> leadership = dataGroup.replication().leadership();
     Optional<LedReplica> led = dataGroup.ledHere();
@@ -231,8 +231,8 @@ public final class CoordinatorRunner {
       case Decision.Denied<T>(GroupRefusal refusal) ->
           Answer.refused(GroupRefusals.refusal(refusal, cluster.view()));
       case Decision.Granted<T>(T value) ->
-          switch (awaited == null ? Fate.COMMITTED : awaited.await()) {
-            case COMMITTED -> Answer.ok(new Granted<>(value, taken));
+          switch (awaited == null ? RoundFate.COMMITTED : awaited.await()) {
+            case COMMITTED -> Answer.ok(new GrantedValue<>(value, taken));
             // Nothing was changed. A caller who waits for a leader decides again.
             case REFUSED -> Answer.refused(expected.isEmpty() ? noLeader() : changed());
             case UNKNOWN -> Answer.refused(changed());
@@ -322,14 +322,14 @@ public final class CoordinatorRunner {
         case Outcome.Appended _ -> committed(sender, round);
         case Outcome.NotAppended refused -> {
           refused(sender, refused.detail());
-          round.settle(Fate.REFUSED);
+          round.settle(RoundFate.REFUSED);
         }
         case Outcome.Known _, Outcome.Repeated _, Outcome.Done _ ->
             throw new IllegalStateException("nothing was claimed");
         case Outcome.Unknown outcome -> unknown = Optional.of(outcome.detail());
       }
     } finally {
-      round.settle(Fate.UNKNOWN); // has no effect once the fate is known
+      round.settle(RoundFate.UNKNOWN); // has no effect once the fate is known
     }
     unknown.ifPresent(reason -> settle(sender, reason));
     return unknown.isEmpty();
@@ -371,7 +371,7 @@ public final class CoordinatorRunner {
       sender.coordinators.appliedUpTo(round.upTo());
       sender.rounds.remove(round);
     }
-    round.settle(Fate.COMMITTED);
+    round.settle(RoundFate.COMMITTED);
     round.changedMembers().forEach(polls::wake);
   }
 
@@ -384,7 +384,7 @@ public final class CoordinatorRunner {
         reason);
     synchronized (lock) {
       sender.coordinators.refused();
-      endAll(sender, Fate.REFUSED);
+      endAll(sender, RoundFate.REFUSED);
     }
     polls.wakeAll();
   }
@@ -401,7 +401,7 @@ public final class CoordinatorRunner {
         sender.term,
         reason);
     synchronized (lock) {
-      endAll(sender, Fate.UNKNOWN);
+      endAll(sender, RoundFate.UNKNOWN);
       sender.sending = false;
       if (!isCurrent(sender)) {
         return;
@@ -450,7 +450,7 @@ public final class CoordinatorRunner {
     synchronized (lock) {
       closed = true;
       if (coordination != null) {
-        endAll(coordination, Fate.UNKNOWN);
+        endAll(coordination, RoundFate.UNKNOWN);
         coordination = null;
       }
     }
@@ -467,10 +467,10 @@ public final class CoordinatorRunner {
    */
   private static void replaced(Coordination former) {
     former.rounds.removeIf(DecidedRound::isClosed);
-    endAll(former, Fate.REFUSED);
+    endAll(former, RoundFate.REFUSED);
   }
 
-  private static void endAll(Coordination failed, Fate fate) {
+  private static void endAll(Coordination failed, RoundFate fate) {
     failed.rounds.forEach(round -> round.settle(fate));
     failed.rounds.clear();
     failed.coordinators.end();

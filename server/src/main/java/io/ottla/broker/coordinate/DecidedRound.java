@@ -23,13 +23,13 @@ final class DecidedRound {
 
   private final List<Event> events = new ArrayList<>();
   private final List<MemberName> changedMembers = new ArrayList<>();
-  private final CompletableFuture<Fate> fate = new CompletableFuture<>();
+  private final CompletableFuture<RoundFate> fate = new CompletableFuture<>();
   private int sizeBytes;
   private long upTo;
   private boolean closed;
 
-  /** What became of a round. */
-  enum Fate {
+  /** The fate of a round. */
+  enum RoundFate {
     /** The records are on the disks of a majority, and are applied. */
     COMMITTED,
     /** The records were not appended and never will be. The same can be decided again. */
@@ -79,7 +79,7 @@ final class DecidedRound {
   }
 
   /** Sets the outcome; only the first call has an effect. */
-  void settle(Fate known) {
+  void settle(RoundFate known) {
     fate.complete(known);
   }
 
@@ -87,14 +87,14 @@ final class DecidedRound {
    * Waits for {@link #settle}, for a limited time. The fate is unknown after that time, or after an
    * interrupt; the thread then stays interrupted.
    */
-  Fate await() {
+  RoundFate await() {
     try {
       return fate.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
     } catch (TimeoutException e) {
-      return Fate.UNKNOWN;
+      return RoundFate.UNKNOWN;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return Fate.UNKNOWN;
+      return RoundFate.UNKNOWN;
     } catch (ExecutionException e) {
       throw new IllegalStateException("it is settled with a word, never with an exception", e);
     }

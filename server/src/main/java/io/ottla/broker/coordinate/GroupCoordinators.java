@@ -5,7 +5,7 @@ import io.ottla.broker.answer.Done;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.coordinate.ConsumerLookup.FoundConsumer;
-import io.ottla.broker.coordinate.CoordinatorRunner.Granted;
+import io.ottla.broker.coordinate.CoordinatorRunner.GrantedValue;
 import io.ottla.broker.loop.Loop;
 import io.ottla.broker.produce.Partitioner;
 import io.ottla.broker.serve.DataGroup;
@@ -41,11 +41,11 @@ public final class GroupCoordinators implements AutoCloseable {
 
   private final TopicDirectory directory;
   private final Function<ServingCluster, GuardedClock> clocks;
-  private final Map<Place, CoordinatorRunner> runners = new ConcurrentHashMap<>();
+  private final Map<RunnerKey, CoordinatorRunner> runners = new ConcurrentHashMap<>();
   private final CountDownLatch closed = new CountDownLatch(1);
   private long ticks; // used only by the loop's thread
 
-  private record Place(UUID clusterId, int dataGroup) {}
+  private record RunnerKey(UUID clusterId, int dataGroup) {}
 
   private GroupCoordinators(
       TopicDirectory directory, Function<ServingCluster, GuardedClock> clocks) {
@@ -85,7 +85,7 @@ public final class GroupCoordinators implements AutoCloseable {
 
   public CoordinatorRunner of(ServingCluster cluster, DataGroup dataGroup) {
     return runners.computeIfAbsent(
-        new Place(cluster.id(), dataGroup.number()),
+        new RunnerKey(cluster.id(), dataGroup.number()),
         _ -> new CoordinatorRunner(directory, cluster, dataGroup, clocks.apply(cluster)));
   }
 
@@ -119,10 +119,10 @@ public final class GroupCoordinators implements AutoCloseable {
    * so that the coordinator of a new cluster is never closed by mistake.
    */
   private void closeDeleted() {
-    List<Place> places = List.copyOf(runners.keySet());
+    List<RunnerKey> places = List.copyOf(runners.keySet());
     Set<UUID> serving =
         directory.clusters().stream().map(ServingCluster::id).collect(Collectors.toSet());
-    for (Place place : places) {
+    for (RunnerKey place : places) {
       CoordinatorRunner gone = serving.contains(place.clusterId()) ? null : runners.remove(place);
       if (gone != null) {
         gone.close();
@@ -144,7 +144,7 @@ public final class GroupCoordinators implements AutoCloseable {
 
   private void tick(ServingCluster cluster, CoordinatorRunner runner) {
     try {
-      Answer<Granted<Forgotten>> answer =
+      Answer<GrantedValue<Forgotten>> answer =
           runner.decideNow(
               scene ->
                   scene
@@ -154,7 +154,7 @@ public final class GroupCoordinators implements AutoCloseable {
                           scene.nowMs(),
                           cluster.groupRoom().isCrowded(),
                           scene.ageMs()));
-      if (answer instanceof Answer.Ok<Granted<Forgotten>>(Granted<Forgotten> granted)) {
+      if (answer instanceof Answer.Ok<GrantedValue<Forgotten>>(GrantedValue<Forgotten> granted)) {
         granted.value().members().forEach(member -> forget(cluster, member));
       }
       runner.decideNow(s -> s.coordinators().tick(s.topics(), s.nowMs(), s.ageMs()));

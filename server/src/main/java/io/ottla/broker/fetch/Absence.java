@@ -8,9 +8,9 @@ import java.util.Optional;
  *
  * @param leader the partition's leader, if it is known and the client may look for it
  */
-public record Absence(Reason reason, Optional<Leadership> leader) {
+public record Absence(AbsenceReason reason, Optional<Leadership> leader) {
   /** The kinds of reasons. */
-  public enum Reason {
+  public enum AbsenceReason {
     /** The caller has no right to consume the topic, whether or not it exists. */
     FORBIDDEN,
     /** There is certainly no topic with this name, or no such partition. */
@@ -25,7 +25,7 @@ public record Absence(Reason reason, Optional<Leadership> leader) {
     UNKNOWN_EPOCH
   }
 
-  static Absence of(Reason reason) {
+  static Absence of(AbsenceReason reason) {
     return new Absence(reason, Optional.empty());
   }
 }

@@ -1,10 +1,10 @@
 package io.ottla.broker.fetch;
 
-import io.ottla.broker.fetch.Absence.Reason;
-import io.ottla.broker.fetch.FetchBatches.Found;
-import io.ottla.broker.fetch.FetchBatches.Limits;
-import io.ottla.broker.fetch.FetchBatches.Wanted;
-import io.ottla.broker.fetch.LedPartitions.Place;
+import io.ottla.broker.fetch.Absence.AbsenceReason;
+import io.ottla.broker.fetch.FetchBatches.FetchLimits;
+import io.ottla.broker.fetch.FetchBatches.FetchedPartition;
+import io.ottla.broker.fetch.FetchBatches.WantedBatches;
+import io.ottla.broker.fetch.LedPartitions.PartitionLead;
 import io.ottla.broker.store.PartitionId;
 import io.ottla.broker.store.PartitionRead;
 import io.ottla.broker.traffic.TopicTraffic;
@@ -32,32 +32,34 @@ final class BatchCollector {
   /** The longest wait for a buffer. */
   private static final long PATIENCE_NANOS = Duration.ofSeconds(1).toNanos();
 
-  private final ReadBuffers.Lease lease;
+  private final ReadBuffers.BufferLease lease;
   private final TopicTraffic traffic;
   private final long deadlineNanos = System.nanoTime() + PATIENCE_NANOS;
   private long leftBytes;
   private boolean empty = true;
   private boolean scarce;
 
-  BatchCollector(Limits limits, ReadBuffers.Lease lease, TopicTraffic traffic) {
+  BatchCollector(FetchLimits limits, ReadBuffers.BufferLease lease, TopicTraffic traffic) {
     this.lease = lease;
     this.traffic = traffic;
     this.leftBytes = Math.clamp(limits.maxBytes(), 1, FetchBatches.MOST_BYTES);
   }
 
-  List<Found> collect(List<Place> places, List<Wanted> wanted) throws InterruptedException {
-    List<Found> found = new ArrayList<>(places.size());
+  List<FetchedPartition> collect(List<PartitionLead> places, List<WantedBatches> wanted)
+      throws InterruptedException {
+    List<FetchedPartition> found = new ArrayList<>(places.size());
     for (int i = 0; i < places.size(); i++) {
       found.add(
           switch (places.get(i)) {
-            case Place.Elsewhere(Absence absence) -> new Found.Absent(absence);
-            case Place.Here here -> read(here, wanted.get(i));
+            case PartitionLead.Elsewhere(Absence absence) -> new FetchedPartition.Absent(absence);
+            case PartitionLead.Here here -> read(here, wanted.get(i));
           });
     }
     return found;
   }
 
-  private Found read(Place.Here here, Wanted wanted) throws InterruptedException {
+  private FetchedPartition read(PartitionLead.Here here, WantedBatches wanted)
+      throws InterruptedException {
     try {
       long offset = wanted.offset();
       while (true) {
@@ -67,10 +69,10 @@ final class BatchCollector {
             return notNow();
           }
           case PartitionRead.OutOfRange(long startOffset, long endOffset) -> {
-            return new Found.OutOfRange(startOffset, endOffset);
+            return new FetchedPartition.OutOfRange(startOffset, endOffset);
           }
           case PartitionRead.Batches batches -> {
-            Part part = Part.of(batches.bytes(), offset);
+            CollectedBatches part = CollectedBatches.of(batches.bytes(), offset);
             if (part.events > 0 || part.nextOffset >= batches.endOffset() || part.isEmpty()) {
               return take(here.id(), part, batches);
             }
@@ -79,18 +81,18 @@ final class BatchCollector {
         }
       }
     } catch (CorruptBatchException e) {
-      return new Found.Damaged(e.getMessage());
+      return new FetchedPartition.Damaged(e.getMessage());
     } catch (IOException e) {
       return notNow();
     }
   }
 
-  private static Found notNow() {
-    return new Found.Absent(Absence.of(Reason.NOT_LEADER));
+  private static FetchedPartition notNow() {
+    return new FetchedPartition.Absent(Absence.of(AbsenceReason.NOT_LEADER));
   }
 
   /** Reads once. Reads nothing if the answer is full, or if there is no memory for more. */
-  private PartitionRead readOnce(Place.Here here, long offset, int maxBytes)
+  private PartitionRead readOnce(PartitionLead.Here here, long offset, int maxBytes)
       throws IOException, InterruptedException {
     PartitionId id = here.id();
     int mostBytes = Math.clamp(maxBytes, 1, FetchBatches.MOST_PARTITION_BYTES);
@@ -98,7 +100,7 @@ final class BatchCollector {
       try {
         int most = (int) Math.min(leftBytes, mostBytes);
         return here.reader().read(id.topicId(), id.partition(), offset, most, lease);
-      } catch (ReadTarget.FullException e) {
+      } catch (ReadTarget.TargetFullException e) {
         makeRoom(e.wantedBytes());
       }
     }
@@ -122,11 +124,11 @@ final class BatchCollector {
     }
   }
 
-  private Found take(PartitionId id, Part part, PartitionRead.Batches read) {
+  private FetchedPartition take(PartitionId id, CollectedBatches part, PartitionRead.Batches read) {
     int bytes = part.bytes.remaining();
     if (bytes > leftBytes && !empty) {
       leftBytes = 0;
-      return new Found.Batches(NOTHING, read.startOffset(), read.endOffset(), false);
+      return new FetchedPartition.Batches(NOTHING, read.startOffset(), read.endOffset(), false);
     }
     if (bytes > 0) {
       lease.keep();
@@ -134,7 +136,8 @@ final class BatchCollector {
       empty = false;
       traffic.add(id.topicId(), part.events, bytes);
     }
-    return new Found.Batches(part.bytes, read.startOffset(), read.endOffset(), part.hasZstd);
+    return new FetchedPartition.Batches(
+        part.bytes, read.startOffset(), read.endOffset(), part.hasZstd);
   }
 
   /**
@@ -144,8 +147,8 @@ final class BatchCollector {
    * @param events the number of records from the wanted offset on
    * @param nextOffset the offset behind the last batch
    */
-  private record Part(ByteBuffer bytes, long events, long nextOffset, boolean hasZstd) {
-    static Part of(ByteBuffer read, long offset) {
+  private record CollectedBatches(ByteBuffer bytes, long events, long nextOffset, boolean hasZstd) {
+    static CollectedBatches of(ByteBuffer read, long offset) {
       long events = 0;
       long nextOffset = offset;
       int emptyBytes = 0;
@@ -157,7 +160,7 @@ final class BatchCollector {
         hasZstd |= batch.compression() == Compression.ZSTD;
       }
       ByteBuffer bytes = events == 0 ? read : read.slice(emptyBytes, read.limit() - emptyBytes);
-      return new Part(bytes, events, nextOffset, hasZstd);
+      return new CollectedBatches(bytes, events, nextOffset, hasZstd);
     }
 
     boolean isEmpty() {

@@ -9,6 +9,7 @@ import io.ottla.broker.coordinate.LeaderWait;
 import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.broker.serve.TopicDirectory.TopicRef;
 import io.ottla.broker.store.PartitionReader;
+import io.ottla.groups.state.StartFrom;
 import io.ottla.metadata.Topic;
 import java.io.IOException;
 import java.time.Duration;
@@ -57,11 +58,11 @@ public final class DescribeVolume {
   }
 
   /** A partition, and a replica that answers for it. */
-  private record Source(int partition, PartitionReader reader) {}
+  private record CountedPartition(int partition, PartitionReader reader) {}
 
   private Answer<Volume> describe(TopicRef found, VolumeRequest request) {
     Topic topic = found.topic();
-    List<Source> sources = new ArrayList<>();
+    List<CountedPartition> sources = new ArrayList<>();
     int[] wanted =
         request.partition().isPresent()
             ? new int[] {request.partition().getAsInt()}
@@ -72,7 +73,7 @@ public final class DescribeVolume {
       if (reader.isEmpty()) {
         return noLeader(topic, partition);
       }
-      sources.add(new Source(partition, reader.get()));
+      sources.add(new CountedPartition(partition, reader.get()));
     }
     long untilMs = timeOf(request.until(), topic, sources).orElse(clock.millis() + 1);
     long sinceMs = timeOf(request.since(), topic, sources).orElse(untilMs - EMPTY_MS);
@@ -96,7 +97,7 @@ public final class DescribeVolume {
   }
 
   /** Returns the time that is meant; empty if it depends on events and there are none. */
-  private OptionalLong timeOf(StartFrom from, Topic topic, List<Source> sources) {
+  private OptionalLong timeOf(StartFrom from, Topic topic, List<CountedPartition> sources) {
     return switch (from) {
       case StartFrom.At(long timestampMs) -> OptionalLong.of(timestampMs);
       case StartFrom.Latest() -> OptionalLong.of(clock.millis() + 1);
@@ -108,7 +109,7 @@ public final class DescribeVolume {
     };
   }
 
-  private static OptionalLong firstTimestampMs(Source source, Topic topic) {
+  private static OptionalLong firstTimestampMs(CountedPartition source, Topic topic) {
     try {
       return source.reader.firstTimestampMs(topic.id(), source.partition, 0);
     } catch (IOException e) {
@@ -131,10 +132,11 @@ public final class DescribeVolume {
     }
   }
 
-  private static Answer<Volume> count(Topic topic, List<Source> sources, Buckets buckets) {
+  private static Answer<Volume> count(
+      Topic topic, List<CountedPartition> sources, Buckets buckets) {
     long[] borders = buckets.borders();
     long[] counts = new long[borders.length - 1];
-    for (Source source : sources) {
+    for (CountedPartition source : sources) {
       Optional<long[]> offsets;
       try {
         offsets =

@@ -1,6 +1,6 @@
 package io.ottla.broker.fetch;
 
-import io.ottla.broker.fetch.LedPartitions.Place;
+import io.ottla.broker.fetch.LedPartitions.PartitionLead;
 import io.ottla.broker.serve.PartitionWaiters.Waiter;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
@@ -49,7 +49,7 @@ public final class FetchBatches {
    *
    * @param maxBytes the most bytes for this partition; a single batch may be larger
    */
-  public record Wanted(AskedPartition partition, long offset, int maxBytes) {}
+  public record WantedBatches(AskedPartition partition, long offset, int maxBytes) {}
 
   /**
    * The limits of one answer.
@@ -58,10 +58,10 @@ public final class FetchBatches {
    * @param maxBytes the most bytes of the answer; a single batch may be larger
    * @param maxWait the longest wait for {@code minBytes}, cut to {@link #LONGEST_WAIT}
    */
-  public record Limits(int minBytes, int maxBytes, Duration maxWait) {}
+  public record FetchLimits(int minBytes, int maxBytes, Duration maxWait) {}
 
   /** The find in one partition. */
-  public sealed interface Found {
+  public sealed interface FetchedPartition {
     /**
      * Whole batches with right checksums.
      *
@@ -71,16 +71,16 @@ public final class FetchBatches {
      * @param hasZstd whether a batch is compressed with zstd
      */
     record Batches(ByteBuffer bytes, long startOffset, long endOffset, boolean hasZstd)
-        implements Found {}
+        implements FetchedPartition {}
 
     /** The offset is below the first one or above the next one. */
-    record OutOfRange(long startOffset, long endOffset) implements Found {}
+    record OutOfRange(long startOffset, long endOffset) implements FetchedPartition {}
 
     /** The broker does not answer for the partition. */
-    record Absent(Absence absence) implements Found {}
+    record Absent(Absence absence) implements FetchedPartition {}
 
     /** The batch is damaged on all replicas that can be asked. */
-    record Damaged(String detail) implements Found {}
+    record Damaged(String detail) implements FetchedPartition {}
   }
 
   /**
@@ -88,24 +88,25 @@ public final class FetchBatches {
    *
    * @param brokerId the broker that is asked
    */
-  public Fetching begin(ServingCluster cluster, int brokerId, List<Wanted> wanted, Limits limits) {
+  public Fetching begin(
+      ServingCluster cluster, int brokerId, List<WantedBatches> wanted, FetchLimits limits) {
     return new Fetching(new LedPartitions(cluster, brokerId, directory.permit()), wanted, limits);
   }
 
   /** One fetch. One thread reads it once, and any thread may end its wait. */
   public final class Fetching {
     private final LedPartitions led;
-    private final List<Wanted> wanted;
-    private final Limits limits;
+    private final List<WantedBatches> wanted;
+    private final FetchLimits limits;
     private final long deadlineNanos;
-    private final List<Place> firstPlaces;
+    private final List<PartitionLead> firstPlaces;
     private final boolean waits;
 
     // Each thread writes one of these two and then reads the other. So no end is missed.
     private volatile boolean isWaitEnded;
     private volatile @Nullable Waiter waiter;
 
-    private Fetching(LedPartitions led, List<Wanted> wanted, Limits limits) {
+    private Fetching(LedPartitions led, List<WantedBatches> wanted, FetchLimits limits) {
       this.led = led;
       this.wanted = wanted;
       this.limits = limits;
@@ -137,21 +138,21 @@ public final class FetchBatches {
      * @return what was found in each partition, in the order in which they were wanted
      * @throws InterruptedException if the server stops meanwhile
      */
-    public List<Found> read(ReadBuffers.Lease lease) throws InterruptedException {
-      List<Place> places = waits ? await() : firstPlaces;
+    public List<FetchedPartition> read(ReadBuffers.BufferLease lease) throws InterruptedException {
+      List<PartitionLead> places = waits ? await() : firstPlaces;
       return new BatchCollector(limits, lease, traffic).collect(places, wanted);
     }
 
-    private List<Place> find() {
+    private List<PartitionLead> find() {
       return wanted.stream().map(each -> led.find(each.partition())).toList();
     }
 
     /** Waits until there are enough bytes, or until a partition has an error. */
-    private List<Place> await() throws InterruptedException {
+    private List<PartitionLead> await() throws InterruptedException {
       try (Waiter registered = led.cluster().waiters().register(ids(firstPlaces))) {
         waiter = registered;
         while (true) {
-          List<Place> places = find();
+          List<PartitionLead> places = find();
           long leftNanos = deadlineNanos - System.nanoTime();
           if (isWaitEnded || leftNanos <= 0 || isEnough(places, wanted, limits)) {
             return places;
@@ -162,10 +163,10 @@ public final class FetchBatches {
     }
   }
 
-  private static List<PartitionId> ids(List<Place> places) {
+  private static List<PartitionId> ids(List<PartitionLead> places) {
     List<PartitionId> ids = new ArrayList<>();
-    for (Place place : places) {
-      if (place instanceof Place.Here here) {
+    for (PartitionLead place : places) {
+      if (place instanceof PartitionLead.Here here) {
         ids.add(here.id());
       }
     }
@@ -173,10 +174,11 @@ public final class FetchBatches {
   }
 
   /** Returns whether the answer need not wait, since it has enough bytes or an error. */
-  private static boolean isEnough(List<Place> places, List<Wanted> wanted, Limits limits) {
+  private static boolean isEnough(
+      List<PartitionLead> places, List<WantedBatches> wanted, FetchLimits limits) {
     long bytes = 0;
     for (int i = 0; i < places.size(); i++) {
-      if (!(places.get(i) instanceof Place.Here here)) {
+      if (!(places.get(i) instanceof PartitionLead.Here here)) {
         return true;
       }
       long more = bytesFrom(here, wanted.get(i), limits.minBytes());
@@ -189,7 +191,7 @@ public final class FetchBatches {
   }
 
   /** Returns the number of bytes from the wanted offset on; -1 if the answer is an error. */
-  private static long bytesFrom(Place.Here here, Wanted wanted, int minBytes) {
+  private static long bytesFrom(PartitionLead.Here here, WantedBatches wanted, int minBytes) {
     PartitionReader reader = here.reader();
     Optional<Range> range = reader.range(here.id().topicId(), here.id().partition());
     if (range.isEmpty()

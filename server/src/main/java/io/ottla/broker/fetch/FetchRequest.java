@@ -1,6 +1,7 @@
 package io.ottla.broker.fetch;
 
 import io.ottla.broker.read.ReadLimits;
+import io.ottla.groups.state.StartFrom;
 import java.util.Optional;
 import java.util.UUID;
 

@@ -1,7 +1,7 @@
 package io.ottla.broker.fetch;
 
-import io.ottla.broker.fetch.Absence.Reason;
-import io.ottla.broker.fetch.LedPartitions.Place;
+import io.ottla.broker.fetch.Absence.AbsenceReason;
+import io.ottla.broker.fetch.LedPartitions.PartitionLead;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.broker.store.OffsetLookup;
@@ -26,49 +26,50 @@ public final class FindOffsets {
   }
 
   /** A place in a partition that a client describes. */
-  public sealed interface Wanted {
+  public sealed interface WantedOffset {
     /** The first offset. */
-    record Earliest() implements Wanted {}
+    record Earliest() implements WantedOffset {}
 
     /** The offset that the next record gets. */
-    record Latest() implements Wanted {}
+    record Latest() implements WantedOffset {}
 
     /** The first of the records with the largest time. */
-    record LargestTime() implements Wanted {}
+    record LargestTime() implements WantedOffset {}
 
     /** The first record with this time or a later one, in milliseconds since the epoch. */
-    record Since(long timestampMs) implements Wanted {}
+    record Since(long timestampMs) implements WantedOffset {}
   }
 
   /** The find in a partition. */
-  public sealed interface Found {
+  public sealed interface FoundOffset {
     /**
      * An offset.
      *
      * @param timestampMs the time of the record there; -1 if no record was looked for
      * @param leaderEpoch the epoch of the leader that appended the offset, or the latest one
      */
-    record At(long offset, long timestampMs, int leaderEpoch) implements Found {}
+    record At(long offset, long timestampMs, int leaderEpoch) implements FoundOffset {}
 
     /** The partition has no such record. */
-    record Nothing() implements Found {}
+    record Nothing() implements FoundOffset {}
 
     /** The broker does not answer for the partition. */
-    record Absent(Absence absence) implements Found {}
+    record Absent(Absence absence) implements FoundOffset {}
 
     /** A batch on the way is damaged on all replicas that can be asked. */
-    record Damaged(String detail) implements Found {}
+    record Damaged(String detail) implements FoundOffset {}
   }
 
   /** Finds an offset in a partition that the broker leads. */
-  public Found find(ServingCluster cluster, int brokerId, AskedPartition asked, Wanted wanted) {
+  public FoundOffset find(
+      ServingCluster cluster, int brokerId, AskedPartition asked, WantedOffset wanted) {
     return switch (new LedPartitions(cluster, brokerId, directory.permit()).find(asked)) {
-      case Place.Elsewhere(Absence absence) -> new Found.Absent(absence);
-      case Place.Here here -> find(here, wanted);
+      case PartitionLead.Elsewhere(Absence absence) -> new FoundOffset.Absent(absence);
+      case PartitionLead.Here here -> find(here, wanted);
     };
   }
 
-  private static Found find(Place.Here here, Wanted wanted) {
+  private static FoundOffset find(PartitionLead.Here here, WantedOffset wanted) {
     PartitionReader reader = here.reader();
     UUID topicId = here.id().topicId();
     int partition = here.id().partition();
@@ -78,30 +79,31 @@ public final class FindOffsets {
     }
     try {
       return switch (wanted) {
-        case Wanted.Earliest() -> new Found.At(range.get().startOffset(), -1, here.epoch());
-        case Wanted.Latest() -> new Found.At(range.get().endOffset(), -1, here.epoch());
-        case Wanted.LargestTime() -> found(reader.latestTimestamp(topicId, partition));
-        case Wanted.Since(long timestampMs) ->
+        case WantedOffset.Earliest() ->
+            new FoundOffset.At(range.get().startOffset(), -1, here.epoch());
+        case WantedOffset.Latest() -> new FoundOffset.At(range.get().endOffset(), -1, here.epoch());
+        case WantedOffset.LargestTime() -> found(reader.latestTimestamp(topicId, partition));
+        case WantedOffset.Since(long timestampMs) ->
             found(reader.offsetForTimestamp(topicId, partition, timestampMs));
       };
     } catch (CorruptBatchException e) {
-      return new Found.Damaged(e.getMessage());
+      return new FoundOffset.Damaged(e.getMessage());
     } catch (IOException e) {
       return notNow();
     }
   }
 
-  private static Found found(OffsetLookup lookup) {
+  private static FoundOffset found(OffsetLookup lookup) {
     return switch (lookup) {
       case OffsetLookup.Found(long offset, long timestampMs, int epoch) ->
-          new Found.At(offset, timestampMs, epoch);
-      case OffsetLookup.NoneYet(_) -> new Found.Nothing();
+          new FoundOffset.At(offset, timestampMs, epoch);
+      case OffsetLookup.NoneYet(_) -> new FoundOffset.Nothing();
       case OffsetLookup.NoSuchPartition() -> notNow();
     };
   }
 
-  private static Found notNow() {
-    return new Found.Absent(Absence.of(Reason.NOT_LEADER));
+  private static FoundOffset notNow() {
+    return new FoundOffset.Absent(Absence.of(AbsenceReason.NOT_LEADER));
   }
 
   /**
@@ -109,13 +111,15 @@ public final class FindOffsets {
    * offset behind them. The present leader's epoch ends at the partition's end. An epoch above it
    * has no end.
    *
-   * @return {@link Found.At} without a time, or another answer
+   * @return {@link FoundOffset.At} without a time, or another answer
    */
-  public Found endOfEpoch(ServingCluster cluster, int brokerId, AskedPartition asked, int epoch) {
+  public FoundOffset endOfEpoch(
+      ServingCluster cluster, int brokerId, AskedPartition asked, int epoch) {
     return switch (new LedPartitions(cluster, brokerId, directory.permit()).find(asked)) {
-      case Place.Elsewhere(Absence absence) -> new Found.Absent(absence);
-      case Place.Here here when epoch < 0 || epoch > here.epoch() -> new Found.Nothing();
-      case Place.Here here ->
+      case PartitionLead.Elsewhere(Absence absence) -> new FoundOffset.Absent(absence);
+      case PartitionLead.Here here when epoch < 0 || epoch > here.epoch() ->
+          new FoundOffset.Nothing();
+      case PartitionLead.Here here ->
           here.reader()
               .endOfEpoch(here.id().topicId(), here.id().partition(), epoch)
               .map(end -> at(end, epoch == here.epoch() ? epoch : end.epoch()))
@@ -123,7 +127,7 @@ public final class FindOffsets {
     };
   }
 
-  private static Found at(EpochHistory.End end, int epoch) {
-    return new Found.At(end.endOffset(), -1, epoch);
+  private static FoundOffset at(EpochHistory.End end, int epoch) {
+    return new FoundOffset.At(end.endOffset(), -1, epoch);
   }
 }

@@ -1,6 +1,6 @@
 package io.ottla.broker.fetch;
 
-import io.ottla.broker.fetch.Absence.Reason;
+import io.ottla.broker.fetch.Absence.AbsenceReason;
 import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.serve.Permit;
 import io.ottla.broker.serve.ServingCluster;
@@ -19,22 +19,22 @@ import java.util.Optional;
  */
 record LedPartitions(ServingCluster cluster, int brokerId, Permit permit) {
   /** The place where a partition is served. */
-  sealed interface Place {
+  sealed interface PartitionLead {
     /**
      * The broker leads the partition.
      *
      * @param epoch the leader's epoch
      */
-    record Here(PartitionId id, PartitionReader reader, int epoch) implements Place {}
+    record Here(PartitionId id, PartitionReader reader, int epoch) implements PartitionLead {}
 
     /** The broker does not answer for the partition. */
-    record Elsewhere(Absence absence) implements Place {}
+    record Elsewhere(Absence absence) implements PartitionLead {}
   }
 
   /** Finds a partition as things are now. */
-  Place find(AskedPartition asked) {
+  PartitionLead find(AskedPartition asked) {
     if (asked.topic().isPresent() && !permit.coversTopic(cluster.name(), asked.topic().get())) {
-      return elsewhere(Reason.FORBIDDEN);
+      return elsewhere(AbsenceReason.FORBIDDEN);
     }
     Optional<Topic> found = topic(asked);
     if (found.isEmpty()) {
@@ -42,7 +42,7 @@ record LedPartitions(ServingCluster cluster, int brokerId, Permit permit) {
     }
     Topic topic = found.get();
     if (!permit.coversTopic(cluster.name(), topic.name())) {
-      return elsewhere(Reason.FORBIDDEN);
+      return elsewhere(AbsenceReason.FORBIDDEN);
     }
     return topic.hasPartition(asked.partition()) ? find(asked, topic) : missing(asked);
   }
@@ -54,38 +54,43 @@ record LedPartitions(ServingCluster cluster, int brokerId, Permit permit) {
   }
 
   /** Answers for a partition that was not in the view, which may have got it in the meantime. */
-  private Place missing(AskedPartition asked) {
+  private PartitionLead missing(AskedPartition asked) {
     if (!cluster.viewIsCurrent()) {
-      return elsewhere(Reason.NOT_LEADER);
+      return elsewhere(AbsenceReason.NOT_LEADER);
     }
     Optional<Topic> found = topic(asked);
     if (found.isPresent()) {
       return elsewhere(
-          found.get().hasPartition(asked.partition()) ? Reason.NOT_LEADER : Reason.NO_SUCH_TOPIC);
+          found.get().hasPartition(asked.partition())
+              ? AbsenceReason.NOT_LEADER
+              : AbsenceReason.NO_SUCH_TOPIC);
     }
-    return elsewhere(asked.topicId().isPresent() ? Reason.NO_SUCH_TOPIC_ID : Reason.NO_SUCH_TOPIC);
+    return elsewhere(
+        asked.topicId().isPresent() ? AbsenceReason.NO_SUCH_TOPIC_ID : AbsenceReason.NO_SUCH_TOPIC);
   }
 
-  private Place find(AskedPartition asked, Topic topic) {
+  private PartitionLead find(AskedPartition asked, Topic topic) {
     DataGroup group = cluster.dataGroup(topic.groupOfPartition().get(asked.partition()));
     Optional<Leadership> leader = cluster.shownLeader(group.number());
     if (leader.isEmpty()) {
-      return elsewhere(Reason.NOT_LEADER);
+      return elsewhere(AbsenceReason.NOT_LEADER);
     }
     int epoch = (int) leader.get().term();
     int knownEpoch = asked.leaderEpoch().orElse(epoch);
     if (knownEpoch != epoch) {
-      Reason reason = knownEpoch < epoch ? Reason.OLD_EPOCH : Reason.UNKNOWN_EPOCH;
-      return new Place.Elsewhere(new Absence(reason, leader));
+      AbsenceReason reason =
+          knownEpoch < epoch ? AbsenceReason.OLD_EPOCH : AbsenceReason.UNKNOWN_EPOCH;
+      return new PartitionLead.Elsewhere(new Absence(reason, leader));
     }
     Optional<PartitionReader> reader =
         leader.get().brokerId() == brokerId ? group.leaderReader() : Optional.empty();
     return reader.isPresent()
-        ? new Place.Here(new PartitionId(topic.id(), asked.partition()), reader.get(), epoch)
-        : new Place.Elsewhere(new Absence(Reason.NOT_LEADER, leader));
+        ? new PartitionLead.Here(
+            new PartitionId(topic.id(), asked.partition()), reader.get(), epoch)
+        : new PartitionLead.Elsewhere(new Absence(AbsenceReason.NOT_LEADER, leader));
   }
 
-  private static Place elsewhere(Reason reason) {
-    return new Place.Elsewhere(Absence.of(reason));
+  private static PartitionLead elsewhere(AbsenceReason reason) {
+    return new PartitionLead.Elsewhere(Absence.of(reason));
   }
 }

@@ -24,7 +24,7 @@ final class OffsetCurve {
   }
 
   /** The part between two times, given by their places, whose offsets are known. */
-  private record Part(int first, int last) {}
+  private record CurveSpan(int first, int last) {}
 
   /**
    * Creates a curve.
@@ -52,11 +52,11 @@ final class OffsetCurve {
     }
     offsets[0] = first.getAsLong();
     offsets[last] = Math.max(offsets[0], end.getAsLong());
-    Queue<Part> parts = new ArrayDeque<>();
-    parts.add(new Part(0, last));
+    Queue<CurveSpan> parts = new ArrayDeque<>();
+    parts.add(new CurveSpan(0, last));
     int left = mostLookUps;
     while (!parts.isEmpty()) {
-      Part part = parts.remove();
+      CurveSpan part = parts.remove();
       boolean isFlat = offsets[part.first] == offsets[part.last];
       if (isFlat || left == 0) {
         spreadEvenly(part);
@@ -64,19 +64,19 @@ final class OffsetCurve {
         int middle = (part.first + part.last) >>> 1;
         offsets[middle] = between(part, lookUp.at(timesMs[middle]));
         left--;
-        parts.add(new Part(part.first, middle));
-        parts.add(new Part(middle, part.last));
+        parts.add(new CurveSpan(part.first, middle));
+        parts.add(new CurveSpan(middle, part.last));
       }
     }
     return Optional.of(offsets);
   }
 
   /** Returns an offset within the part, as the partition may have changed between the look-ups. */
-  private long between(Part part, OptionalLong found) {
+  private long between(CurveSpan part, OptionalLong found) {
     return Math.clamp(found.orElse(offsets[part.first]), offsets[part.first], offsets[part.last]);
   }
 
-  private void spreadEvenly(Part part) {
+  private void spreadEvenly(CurveSpan part) {
     long events = offsets[part.last] - offsets[part.first];
     int steps = part.last - part.first;
     for (int i = 1; i < steps; i++) {

@@ -19,6 +19,7 @@ import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.broker.serve.TopicDirectory.TopicRef;
 import io.ottla.broker.store.PartitionId;
 import io.ottla.broker.store.PartitionReader;
+import io.ottla.groups.state.StartFrom;
 import io.ottla.log.batch.CorruptBatchException;
 import io.ottla.metadata.Topic;
 import java.io.IOException;
@@ -99,7 +100,7 @@ public final class PartitionTail implements AutoCloseable {
   }
 
   /** A partition reader, and whether it is the leader's. */
-  private record Source(PartitionReader reader, boolean isLeader) {}
+  private record TailSource(PartitionReader reader, boolean isLeader) {}
 
   /**
    * Reads the next records, up to the limits. The answer comes as soon as there is one record, at
@@ -141,7 +142,7 @@ public final class PartitionTail implements AutoCloseable {
 
   /** Reads once. Returns empty if no replica can answer now. */
   private Optional<Answer<FetchResult>> look() {
-    Optional<Source> source = source();
+    Optional<TailSource> source = source();
     if (nextOffset.isEmpty() && source.isPresent()) {
       StartFrom from = request.from().orElse(new StartFrom.Earliest());
       nextOffset = StartOffsets.find(source.get().reader(), topic.id(), request.partition(), from);
@@ -151,18 +152,18 @@ public final class PartitionTail implements AutoCloseable {
         : read(source.get(), nextOffset.getAsLong());
   }
 
-  private Optional<Source> source() {
+  private Optional<TailSource> source() {
     return dataGroup
         .leaderReader()
-        .map(reader -> new Source(reader, true))
-        .or(() -> dataGroup.mostRecentReader().map(reader -> new Source(reader, false)));
+        .map(reader -> new TailSource(reader, true))
+        .or(() -> dataGroup.mostRecentReader().map(reader -> new TailSource(reader, false)));
   }
 
   /**
    * Reads until the answer is full or the partition's end is reached. Returns empty if the replica
    * cannot answer now.
    */
-  private Optional<Answer<FetchResult>> read(Source source, long offset) {
+  private Optional<Answer<FetchResult>> read(TailSource source, long offset) {
     ReadLimits limits = request.limits();
     RecordCollector collector =
         new RecordCollector(limits.maxEvents(), limits.maxBytes(), limits.memory());
@@ -172,14 +173,14 @@ public final class PartitionTail implements AutoCloseable {
     boolean hasMore = true;
     while (hasMore) {
       switch (readOnce(source, next, collector)) {
-        case Piece.Records(RecordRead.Taken taken) -> {
+        case TailRead.Records(RecordRead.Taken taken) -> {
           runs.addAll(taken.runs());
           endOffset = taken.endOffset();
           hasMore =
               taken.nextOffset() > next && taken.nextOffset() < endOffset && !collector.isFull();
           next = taken.nextOffset();
         }
-        case Piece.Other(Optional<Answer<FetchResult>> answer) -> {
+        case TailRead.Other(Optional<Answer<FetchResult>> answer) -> {
           if (next == offset) {
             return answer;
           }
@@ -193,37 +194,37 @@ public final class PartitionTail implements AutoCloseable {
   }
 
   /** The result of one read. */
-  private sealed interface Piece {
+  private sealed interface TailRead {
     /** Records, perhaps none. */
-    record Records(RecordRead.Taken taken) implements Piece {}
+    record Records(RecordRead.Taken taken) implements TailRead {}
 
     /** Another answer than records; empty if the replica cannot answer now. */
-    record Other(Optional<Answer<FetchResult>> answer) implements Piece {}
+    record Other(Optional<Answer<FetchResult>> answer) implements TailRead {}
   }
 
-  private Piece readOnce(Source source, long offset, RecordCollector collector) {
+  private TailRead readOnce(TailSource source, long offset, RecordCollector collector) {
     try {
       return switch (batches.read(
           source.reader(), topic.id(), request.partition(), offset, collector)) {
         case RecordRead.Taken _ when collector.isStarved() ->
-            new Piece.Other(Optional.of(Answer.refused(RecordCollector.noMemory())));
-        case RecordRead.Taken taken -> new Piece.Records(taken);
+            new TailRead.Other(Optional.of(Answer.refused(RecordCollector.noMemory())));
+        case RecordRead.Taken taken -> new TailRead.Records(taken);
         case RecordRead.OutOfRange range ->
             offset < range.startOffset()
-                ? new Piece.Other(Optional.of(Answer.refused(gone(offset, range.startOffset()))))
-                : new Piece.Records(new RecordRead.Taken(List.of(), offset, range.endOffset()));
-        case RecordRead.NoSuchPartition() -> new Piece.Other(Optional.empty());
+                ? new TailRead.Other(Optional.of(Answer.refused(gone(offset, range.startOffset()))))
+                : new TailRead.Records(new RecordRead.Taken(List.of(), offset, range.endOffset()));
+        case RecordRead.NoSuchPartition() -> new TailRead.Other(Optional.empty());
       };
     } catch (CorruptBatchException e) {
-      return new Piece.Other(
+      return new TailRead.Other(
           Optional.of(
               Answer.refused(RefusalCode.DAMAGED_RECORD, "damaged record: " + e.getMessage())));
     } catch (IOException e) {
-      return new Piece.Other(Optional.empty());
+      return new TailRead.Other(Optional.empty());
     }
   }
 
-  private FetchResult result(RecordRead.Taken taken, long offset, Source source) {
+  private FetchResult result(RecordRead.Taken taken, long offset, TailSource source) {
     return new FetchResult(
         topic.name(),
         topic.id(),

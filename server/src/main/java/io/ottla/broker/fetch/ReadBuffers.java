@@ -44,8 +44,8 @@ public final class ReadBuffers {
   }
 
   /** Begins to lend memory for one answer. */
-  public Lease lease() {
-    return new Lease();
+  public BufferLease lease() {
+    return new BufferLease();
   }
 
   /** Returns the number of buffers that may still be lent. */
@@ -62,7 +62,7 @@ public final class ReadBuffers {
    * The memory of one answer. Has one owner at a time; {@link #close} ends the use of all its
    * bytes.
    */
-  public final class Lease implements ReadTarget, AutoCloseable {
+  public final class BufferLease implements ReadTarget, AutoCloseable {
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
     private final List<ByteBuffer> pooled = new ArrayList<>();
@@ -72,12 +72,12 @@ public final class ReadBuffers {
     private int keptBytes;
     private int takenBytes;
 
-    private Lease() {}
+    private BufferLease() {}
 
     @Override
-    public ByteBuffer take(int bytes) throws FullException {
+    public ByteBuffer take(int bytes) throws TargetFullException {
       if (bytes > current.capacity() - keptBytes) {
-        throw new FullException(bytes);
+        throw new TargetFullException(bytes);
       }
       takenBytes = bytes;
       return current.slice(keptBytes, bytes);

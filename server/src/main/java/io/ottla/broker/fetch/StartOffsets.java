@@ -7,6 +7,7 @@ import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.store.OffsetLookup;
 import io.ottla.broker.store.PartitionReader;
 import io.ottla.broker.store.PartitionReader.Extent;
+import io.ottla.groups.state.StartFrom;
 import io.ottla.groups.state.TopicPartition;
 import java.io.IOException;
 import java.util.HashMap;
@@ -39,22 +40,18 @@ public final class StartOffsets {
    * whole answer is a refusal.
    */
   public static Answer<Map<TopicPartition, Long>> find(
-      ServingCluster cluster, Map<TopicPartition, io.ottla.groups.state.StartFrom> starts) {
+      ServingCluster cluster, Map<TopicPartition, StartFrom> starts) {
     Map<TopicPartition, Long> offsets = new HashMap<>();
-    for (Map.Entry<TopicPartition, io.ottla.groups.state.StartFrom> start : starts.entrySet()) {
+    for (Map.Entry<TopicPartition, StartFrom> start : starts.entrySet()) {
       TopicPartition partition = start.getKey();
       Optional<PartitionReader> leader = ClusterTopics.leader(cluster, partition);
       OptionalLong offset =
           leader.isEmpty()
               ? OptionalLong.empty()
-              : find(
-                  leader.get(),
-                  partition.topicId(),
-                  partition.partition(),
-                  ofGroups(start.getValue()));
+              : find(leader.get(), partition.topicId(), partition.partition(), start.getValue());
       if (offset.isPresent()) {
         offsets.put(partition, offset.getAsLong());
-      } else if (!start.getValue().equals(io.ottla.groups.state.StartFrom.EARLIEST)) {
+      } else if (!start.getValue().equals(StartFrom.EARLIEST)) {
         return Answer.refused(
             GroupRefusals.noLeader(GroupRefusals.name(partition, cluster.view())));
       }
@@ -73,21 +70,5 @@ public final class StartOffsets {
     } catch (IOException e) {
       return OptionalLong.empty(); // the reader's broker is stopping: another one will answer
     }
-  }
-
-  public static io.ottla.groups.state.StartFrom toGroups(StartFrom from) {
-    return switch (from) {
-      case StartFrom.Earliest() -> io.ottla.groups.state.StartFrom.EARLIEST;
-      case StartFrom.Latest() -> io.ottla.groups.state.StartFrom.LATEST;
-      case StartFrom.At(long timestampMs) -> new io.ottla.groups.state.StartFrom.At(timestampMs);
-    };
-  }
-
-  public static StartFrom ofGroups(io.ottla.groups.state.StartFrom from) {
-    return switch (from) {
-      case io.ottla.groups.state.StartFrom.Earliest() -> new StartFrom.Earliest();
-      case io.ottla.groups.state.StartFrom.Latest() -> new StartFrom.Latest();
-      case io.ottla.groups.state.StartFrom.At(long timestampMs) -> new StartFrom.At(timestampMs);
-    };
   }
 }

@@ -1,5 +1,6 @@
 package io.ottla.broker.fetch;
 
+import io.ottla.groups.state.StartFrom;
 import java.util.Optional;
 import java.util.OptionalInt;
 

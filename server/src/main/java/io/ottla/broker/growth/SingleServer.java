@@ -2,7 +2,7 @@ package io.ottla.broker.growth;
 
 import io.ottla.broker.identity.ClusterFile;
 import io.ottla.broker.identity.ClusterFiles;
-import io.ottla.broker.identity.ClusterFiles.Found;
+import io.ottla.broker.identity.ClusterFiles.ClusterCopies;
 import io.ottla.broker.identity.DeploymentFiles;
 import io.ottla.broker.identity.WholeCluster;
 import io.ottla.broker.layout.ClusterLayout;
@@ -33,10 +33,10 @@ public final class SingleServer implements BrokerOffer {
   private final Path agreement;
   private final int nextClusterNumber;
   private final List<WholeCluster> clusters;
-  private final Map<Integer, List<Source>> sources = new ConcurrentHashMap<>();
+  private final Map<Integer, List<OfferedPath>> sources = new ConcurrentHashMap<>();
 
   /** A file or directory here, and what the other node gets. */
-  private record Source(Path path, OfferedFile file) {}
+  private record OfferedPath(Path path, OfferedFile file) {}
 
   private SingleServer(
       Disk disk, Path agreement, int nextClusterNumber, List<WholeCluster> clusters) {
@@ -63,11 +63,11 @@ public final class SingleServer implements BrokerOffer {
     List<WholeCluster> clusters = new ArrayList<>();
     for (String logDirectory : logDirectories) {
       switch (files.read(logDirectory)) {
-        case Found.Damaged(String reason) ->
+        case ClusterCopies.Damaged(String reason) ->
             throw refused("the cluster in log_directory " + logDirectory + " is damaged", reason);
-        case Found.Whole(ClusterFile file) -> {
+        case ClusterCopies.Whole(ClusterFile file) -> {
           // The next start removes a cluster that was never whole, or was being deleted.
-          if (file.state() == ClusterFile.State.READY) {
+          if (file.state() == ClusterFile.ClusterStage.READY) {
             if (!deployment.logDirectories().contains(logDirectory)) {
               throw refused(
                   "the server does not know the cluster in log_directory " + logDirectory,
@@ -117,11 +117,11 @@ public final class SingleServer implements BrokerOffer {
 
   @Override
   public List<OfferedFile> files(int node) throws IOException {
-    return sources(node).stream().map(Source::file).toList();
+    return sources(node).stream().map(OfferedPath::file).toList();
   }
 
-  private List<Source> sources(int node) throws IOException {
-    List<Source> known = sources.get(node);
+  private List<OfferedPath> sources(int node) throws IOException {
+    List<OfferedPath> known = sources.get(node);
     if (known == null) {
       known = list(node);
       sources.put(node, known);
@@ -129,13 +129,14 @@ public final class SingleServer implements BrokerOffer {
     return known;
   }
 
-  private List<Source> list(int node) throws IOException {
-    List<Source> all = new ArrayList<>();
+  private List<OfferedPath> list(int node) throws IOException {
+    List<OfferedPath> all = new ArrayList<>();
     all.add(
-        new Source(agreement, new OfferedFile(agreement.getFileName(), disk.sizeBytes(agreement))));
+        new OfferedPath(
+            agreement, new OfferedFile(agreement.getFileName(), disk.sizeBytes(agreement))));
     for (WholeCluster cluster : clusters) {
       Path place = Path.of(cluster.identity().logDirectory());
-      all.add(new Source(cluster.directory(), directory(place)));
+      all.add(new OfferedPath(cluster.directory(), directory(place)));
       for (Path child : disk.list(cluster.directory())) {
         if (!isDirectory(child)) {
           addTree(child, place.resolve(child.getFileName().toString()), all);
@@ -154,12 +155,12 @@ public final class SingleServer implements BrokerOffer {
     return new OfferedFile(path, OfferedFile.DIRECTORY);
   }
 
-  private void addTree(Path path, Path place, List<Source> all) throws IOException {
+  private void addTree(Path path, Path place, List<OfferedPath> all) throws IOException {
     if (!isDirectory(path)) {
-      all.add(new Source(path, new OfferedFile(place, disk.sizeBytes(path))));
+      all.add(new OfferedPath(path, new OfferedFile(place, disk.sizeBytes(path))));
       return;
     }
-    all.add(new Source(path, directory(place)));
+    all.add(new OfferedPath(path, directory(place)));
     for (Path child : disk.list(path)) {
       addTree(child, place.resolve(child.getFileName().toString()), all);
     }
@@ -174,8 +175,8 @@ public final class SingleServer implements BrokerOffer {
     }
   }
 
-  private Source source(int node, int file) throws IOException {
-    List<Source> all = sources(node);
+  private OfferedPath source(int node, int file) throws IOException {
+    List<OfferedPath> all = sources(node);
     if (file < 0 || file >= all.size() || all.get(file).file().isDirectory()) {
       throw new IOException("there is no file " + file);
     }
@@ -191,7 +192,7 @@ public final class SingleServer implements BrokerOffer {
 
   @Override
   public int checksum(int node, int file) throws IOException {
-    Source source = source(node, file);
+    OfferedPath source = source(node, file);
     return FileChecksum.of(disk, source.path(), source.file().sizeBytes());
   }
 }

@@ -43,7 +43,7 @@ public final class Broker {
   private static final Logger LOG = LoggerFactory.getLogger(Broker.class);
 
   /** The parts of its cluster that a broker uses. */
-  interface Context {
+  interface BrokerContext {
     /** Returns the disk that holds the broker's files. */
     Disk disk();
 
@@ -80,7 +80,7 @@ public final class Broker {
 
   private final BrokerIdentity identity;
   private final Path directory;
-  private final Context context;
+  private final BrokerContext context;
   private final int maxOpenFiles;
   private volatile @Nullable Running running;
   private volatile BrokerState state = BrokerState.STOPPED;
@@ -92,7 +92,7 @@ public final class Broker {
   private record Running(
       RaftBroker raft, Map<Integer, PartitionStore> stores, BrokerCatalog catalog) {}
 
-  Broker(BrokerIdentity identity, Path directory, Context context, int maxOpenFiles) {
+  Broker(BrokerIdentity identity, Path directory, BrokerContext context, int maxOpenFiles) {
     this.identity = identity;
     this.directory = directory;
     this.context = context;

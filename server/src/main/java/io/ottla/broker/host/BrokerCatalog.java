@@ -30,7 +30,7 @@ final class BrokerCatalog implements AutoCloseable {
   private static final long LONGEST_PAUSE_NANOS = Duration.ofMinutes(1).toNanos();
 
   private final Path file;
-  private final Opener opener;
+  private final CatalogOpener opener;
   private final LongSupplier nanoTime;
   private final ReentrantLock lock = new ReentrantLock();
   private @Nullable Catalog catalog;
@@ -39,12 +39,12 @@ final class BrokerCatalog implements AutoCloseable {
   private boolean closed;
 
   /** Opens the view; {@link Catalog#open} except in tests. */
-  interface Opener {
+  interface CatalogOpener {
     Catalog open(Path file) throws IOException;
   }
 
   /** Creates a view that is not opened yet. */
-  BrokerCatalog(Path file, Opener opener, LongSupplier nanoTime) {
+  BrokerCatalog(Path file, CatalogOpener opener, LongSupplier nanoTime) {
     this.file = file;
     this.opener = opener;
     this.nanoTime = nanoTime;

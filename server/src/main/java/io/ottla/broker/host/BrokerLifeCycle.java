@@ -1,7 +1,7 @@
 package io.ottla.broker.host;
 
 import io.ottla.broker.identity.HomeRefusedException;
-import io.ottla.broker.node.BrokerControl.Action;
+import io.ottla.broker.node.BrokerControl.BrokerAction;
 import io.ottla.replication.network.ClusterNetwork;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -76,7 +76,7 @@ final class BrokerLifeCycle implements Executor {
   }
 
   /** Stops or starts a broker. Returns why that is not possible; empty if it is done. */
-  String control(Broker broker, Action action) {
+  String control(Broker broker, BrokerAction action) {
     AtomicReference<String> refusal = new AtomicReference<>("");
     await(
         () -> {

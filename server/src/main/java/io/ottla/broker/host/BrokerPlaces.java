@@ -1,10 +1,10 @@
 package io.ottla.broker.host;
 
-import io.ottla.broker.node.BrokerControl.Action;
+import io.ottla.broker.node.BrokerControl.BrokerAction;
 import io.ottla.broker.node.NodeAddress;
 import io.ottla.broker.node.NodeLinks;
 import io.ottla.broker.node.Nodes;
-import io.ottla.broker.node.PartitionExtents.Held;
+import io.ottla.broker.node.PartitionExtents.ReplicaExtent;
 import io.ottla.broker.port.Advertised;
 import io.ottla.broker.port.KafkaPorts;
 import io.ottla.broker.port.ServerAddress;
@@ -224,7 +224,7 @@ public final class BrokerPlaces implements Entrances {
   }
 
   /** Stops or starts a broker of another node. Returns why that failed; empty if it is done. */
-  String controlElsewhere(Broker broker, Action action) {
+  String controlElsewhere(Broker broker, BrokerAction action) {
     return nodes.orElseThrow().brokers().control(broker.id(), clusterId, action);
   }
 
@@ -247,8 +247,8 @@ public final class BrokerPlaces implements Entrances {
   }
 
   /** Returns what the brokers of this process hold of a topic, or of all topics. */
-  List<Held> heldHere(Optional<UUID> topicId) {
-    List<Held> held = new ArrayList<>();
+  List<ReplicaExtent> heldHere(Optional<UUID> topicId) {
+    List<ReplicaExtent> held = new ArrayList<>();
     for (Broker broker : here) {
       for (PartitionStore store : broker.stores()) {
         for (PartitionId id : store.configs().keySet()) {
@@ -256,7 +256,8 @@ public final class BrokerPlaces implements Entrances {
             store
                 .reader()
                 .extent(id.topicId(), id.partition())
-                .ifPresent(extent -> held.add(Held.of(id.topicId(), id.partition(), extent)));
+                .ifPresent(
+                    extent -> held.add(ReplicaExtent.of(id.topicId(), id.partition(), extent)));
           }
         }
       }
@@ -268,8 +269,8 @@ public final class BrokerPlaces implements Entrances {
    * Returns what the brokers of other nodes hold of a topic, or of all topics, by broker. Nodes
    * that do not answer are left out.
    */
-  public Map<Integer, List<Held>> heldElsewhere(Optional<UUID> topicId) {
-    Map<Integer, List<Held>> held = new ConcurrentHashMap<>();
+  public Map<Integer, List<ReplicaExtent>> heldElsewhere(Optional<UUID> topicId) {
+    Map<Integer, List<ReplicaExtent>> held = new ConcurrentHashMap<>();
     if (nodes.isPresent()) {
       Nodes all = nodes.get();
       try (ExecutorService each = Executors.newVirtualThreadPerTaskExecutor()) {

@@ -36,7 +36,7 @@ final class BrokerRevival {
   private final SpaceWatch space;
   private final IntSupplier freeDescriptors;
   private final LongSupplier nanoTime;
-  private final Map<Integer, Attempt> attempts = new HashMap<>();
+  private final Map<Integer, LatestStart> attempts = new HashMap<>();
 
   /**
    * The latest start of a broker.
@@ -45,7 +45,7 @@ final class BrokerRevival {
    * @param pauseNanos the pause before the next start if the broker fails again
    * @param onBallast whether the disk was full; such a start does not count once there is space
    */
-  private record Attempt(long atNanos, long pauseNanos, boolean onBallast) {}
+  private record LatestStart(long atNanos, long pauseNanos, boolean onBallast) {}
 
   /**
    * @param brokers the brokers that are started and stopped here
@@ -85,14 +85,14 @@ final class BrokerRevival {
   }
 
   private boolean isDue(Broker broker) {
-    Attempt last = lastThatCounts(broker);
+    LatestStart last = lastThatCounts(broker);
     return isCauseGone(broker)
         && (last == null || nanoTime.getAsLong() - last.atNanos() >= last.pauseNanos());
   }
 
   /** Returns the latest start that counts; null if there is none. */
-  private @Nullable Attempt lastThatCounts(Broker broker) {
-    Attempt last = attempts.get(broker.id());
+  private @Nullable LatestStart lastThatCounts(Broker broker) {
+    LatestStart last = attempts.get(broker.id());
     boolean hasRoomNow = level(broker) != Level.BELOW_FLOOR;
     return last != null && last.onBallast() && hasRoomNow ? null : last;
   }
@@ -119,20 +119,20 @@ final class BrokerRevival {
    * start.
    */
   private boolean canRunOnBallast(Broker broker) {
-    SpaceWatch.Reading reading = space.of(broker.id());
+    SpaceWatch.MeasuredSpace reading = space.of(broker.id());
     long ballastBytes = Ballast.bytesFor(reading.reserveBytes());
     return ballastBytes > 0 && reading.usableBytes() >= ballastBytes / 2 && !isDispensable(broker);
   }
 
   private void revive(Broker broker) {
     long nowNanos = nanoTime.getAsLong();
-    Attempt last = lastThatCounts(broker);
+    LatestStart last = lastThatCounts(broker);
     long pauseNanos =
         last == null || nowNanos - last.atNanos() > WELL_AFTER_NANOS
             ? FIRST_PAUSE_NANOS
             : Math.min(2 * last.pauseNanos(), LONGEST_PAUSE_NANOS);
     attempts.put(
-        broker.id(), new Attempt(nowNanos, pauseNanos, level(broker) == Level.BELOW_FLOOR));
+        broker.id(), new LatestStart(nowNanos, pauseNanos, level(broker) == Level.BELOW_FLOOR));
     LOG.info("broker is started again, what it waited for is there: broker={}", broker.id());
     try {
       broker.startAgain();

@@ -83,7 +83,7 @@ final class ClientMemory implements GroupRoom {
   /** Submits the command, unless there is no memory for the objects that it creates. */
   Answer<MetadataResult> submit(
       ServingCluster cluster, MetadataCommand command, Supplier<Answer<MetadataResult>> submit) {
-    Growth growth = Growth.of(cluster, command);
+    AddedPartitions growth = AddedPartitions.of(cluster, command);
     long replicas = growth.partitions() * replicationFactor(cluster);
     long underWay = replicasUnderWay.addAndGet(replicas);
     try {
@@ -96,17 +96,21 @@ final class ClientMemory implements GroupRoom {
   }
 
   /** The number of partitions that a command adds to a topic; zero for most commands. */
-  private record Growth(String topic, long partitions) {
-    static Growth of(ServingCluster cluster, MetadataCommand command) {
+  private record AddedPartitions(String topic, long partitions) {
+    static AddedPartitions of(ServingCluster cluster, MetadataCommand command) {
       return switch (command) {
-        case MetadataCommand.CreateTopic create -> new Growth(create.name(), create.partitions());
+        case MetadataCommand.CreateTopic create ->
+            new AddedPartitions(create.name(), create.partitions());
         case MetadataCommand.AlterTopic alter ->
             cluster
                 .view()
                 .topic(alter.id())
-                .map(t -> new Growth(t.name(), Math.max(0, alter.partitions() - t.partitions())))
-                .orElse(new Growth("", 0));
-        default -> new Growth("", 0);
+                .map(
+                    t ->
+                        new AddedPartitions(
+                            t.name(), Math.max(0, alter.partitions() - t.partitions())))
+                .orElse(new AddedPartitions("", 0));
+        default -> new AddedPartitions("", 0);
       };
     }
   }
@@ -126,7 +130,7 @@ final class ClientMemory implements GroupRoom {
         : Optional.empty();
   }
 
-  private Optional<Refusal> refusal(ServingCluster cluster, Growth growth, long underWay) {
+  private Optional<Refusal> refusal(ServingCluster cluster, AddedPartitions growth, long underWay) {
     Optional<Refusal> tooMany = refusalOfReplicas(underWay);
     if (tooMany.isPresent()) {
       return tooMany;

@@ -7,7 +7,7 @@ import io.ottla.broker.append.Accumulator;
 import io.ottla.broker.append.AccumulatorLimits;
 import io.ottla.broker.identity.BrokerHomes;
 import io.ottla.broker.layout.ClusterLayout;
-import io.ottla.broker.node.BrokerControl.Action;
+import io.ottla.broker.node.BrokerControl.BrokerAction;
 import io.ottla.broker.node.Nodes;
 import io.ottla.broker.port.KafkaPorts;
 import io.ottla.broker.port.ServerAddress;
@@ -62,7 +62,7 @@ public final class Cluster implements ServingCluster {
 
   private final ClusterIdentity identity;
   private final BrokerSettings settings;
-  private final Context context;
+  private final ClusterContext context;
   private final BrokerHomes homes;
   private final List<Broker> brokers;
   private final BrokerPlaces places;
@@ -85,7 +85,7 @@ public final class Cluster implements ServingCluster {
    *
    * @param nodes the nodes over which the brokers are spread; empty if all are in this process
    */
-  record Context(
+  record ClusterContext(
       Disk disk,
       ClusterClock clock,
       BrokerSettings settings,
@@ -96,7 +96,7 @@ public final class Cluster implements ServingCluster {
 
   private Cluster(
       ClusterIdentity identity,
-      Context context,
+      ClusterContext context,
       ScrubPace scrubPace,
       BrokerHomes homes,
       ClusterNetwork network,
@@ -111,7 +111,7 @@ public final class Cluster implements ServingCluster {
         new Upkeep(
             this,
             clock.clock(),
-            new Upkeep.Pace(
+            new Upkeep.UpkeepPace(
                 settings.retentionInterval(),
                 settings.compactionInterval(),
                 settings.tombstoneRetention(),
@@ -159,7 +159,7 @@ public final class Cluster implements ServingCluster {
    * @param homes knows the directories of the brokers
    */
   static Cluster open(
-      ClusterIdentity identity, Context context, ScrubPace scrubPace, BrokerHomes homes) {
+      ClusterIdentity identity, ClusterContext context, ScrubPace scrubPace, BrokerHomes homes) {
     ClusterNetwork network =
         new ClusterNetwork(identity.clusterId(), ClusterLayout.groups(identity));
     List<Accumulator> accumulators = new ArrayList<>();
@@ -180,7 +180,7 @@ public final class Cluster implements ServingCluster {
   }
 
   private List<Broker> brokers(BrokerHomes homes) {
-    Broker.Context ofBrokers = new BrokerContext();
+    Broker.BrokerContext ofBrokers = new ContextOfBrokers();
     List<Broker> made = new ArrayList<>();
     for (BrokerIdentity broker : identity.brokers()) {
       made.add(
@@ -299,7 +299,7 @@ public final class Cluster implements ServingCluster {
    *
    * @return why that is not possible; empty if it is done
    */
-  public String control(Broker broker, Action action) {
+  public String control(Broker broker, BrokerAction action) {
     return places.isHere(broker)
         ? lifeCycle.control(broker, action)
         : places.controlElsewhere(broker, action);
@@ -474,7 +474,7 @@ public final class Cluster implements ServingCluster {
     }
   }
 
-  private final class BrokerContext implements Broker.Context {
+  private final class ContextOfBrokers implements Broker.BrokerContext {
     @Override
     public Disk disk() {
       return context.disk();

@@ -121,7 +121,7 @@ public record ClusterDataGroup(
         : Optional.empty();
   }
 
-  private SpaceWatch.Reading reading(Broker broker) {
+  private SpaceWatch.MeasuredSpace reading(Broker broker) {
     return space.of(broker.id());
   }
 

@@ -6,7 +6,7 @@ import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.identity.BrokerHomes;
 import io.ottla.broker.identity.ClusterFile;
 import io.ottla.broker.identity.ClusterFiles;
-import io.ottla.broker.identity.ClusterFiles.Found;
+import io.ottla.broker.identity.ClusterFiles.ClusterCopies;
 import io.ottla.broker.identity.DepartedBrokers;
 import io.ottla.broker.identity.DeploymentFiles;
 import io.ottla.broker.identity.HomeRefusedException;
@@ -119,9 +119,9 @@ final class ClusterFormation {
     Map<UUID, String> seen = new HashMap<>();
     for (String logDirectory : deployment.logDirectories()) {
       switch (files.read(logDirectory)) {
-        case Found.Damaged(String reason) ->
+        case ClusterCopies.Damaged(String reason) ->
             notServed.add(damaged(logDirectory, Optional.empty(), reason));
-        case Found.Whole(ClusterFile file) -> {
+        case ClusterCopies.Whole(ClusterFile file) -> {
           String other = seen.putIfAbsent(file.identity().clusterId(), logDirectory);
           if (other != null) {
             notServed.add(
@@ -150,13 +150,13 @@ final class ClusterFormation {
   }
 
   private static NotServed damaged(String logDirectory, Optional<String> name, String reason) {
-    return new NotServed(logDirectory, name, NotServed.State.DAMAGED, reason);
+    return new NotServed(logDirectory, name, NotServed.NotServedState.DAMAGED, reason);
   }
 
   private void open(ClusterFile file, Map<ClusterFile, Base> opened, List<NotServed> notServed)
       throws IOException {
     ClusterIdentity identity = file.identity();
-    if (file.state() != ClusterFile.State.READY) {
+    if (file.state() != ClusterFile.ClusterStage.READY) {
       finishRemoval(file).ifPresent(notServed::add);
       return;
     }
@@ -193,7 +193,7 @@ final class ClusterFormation {
     return new NotServed(
         identity.logDirectory(),
         Optional.of(identity.name()),
-        NotServed.State.DELETING,
+        NotServed.NotServedState.DELETING,
         "it could not be removed whole, delete it again: " + failure);
   }
 
@@ -208,16 +208,17 @@ final class ClusterFormation {
         continue;
       }
       switch (files.read(logDirectory)) {
-        case Found.Damaged(String reason) ->
+        case ClusterCopies.Damaged(String reason) ->
             found.add(
-                new NotServed(logDirectory, Optional.empty(), NotServed.State.UNLISTED, reason));
-        case Found.Whole(ClusterFile file) -> {
-          if (file.state() == ClusterFile.State.READY) {
+                new NotServed(
+                    logDirectory, Optional.empty(), NotServed.NotServedState.UNLISTED, reason));
+        case ClusterCopies.Whole(ClusterFile file) -> {
+          if (file.state() == ClusterFile.ClusterStage.READY) {
             found.add(
                 new NotServed(
                     logDirectory,
                     Optional.of(file.identity().name()),
-                    NotServed.State.UNLISTED,
+                    NotServed.NotServedState.UNLISTED,
                     "deployment.json does not list it; without deployment.json and"
                         + " deployment.copy the next start lists all clusters anew"));
           } else {
@@ -251,7 +252,7 @@ final class ClusterFormation {
   private Cluster build(ClusterIdentity identity, Base base) {
     return Cluster.open(
         identity,
-        new Cluster.Context(
+        new Cluster.ClusterContext(
             disk,
             base.clock(),
             config.settings(),
@@ -293,7 +294,7 @@ final class ClusterFormation {
    *
    * @param kafkaPort the choice of its ports, as {@link KafkaPorts} has it
    */
-  Answer<Cluster> create(Deployment.Wanted wanted, int kafkaPort) throws IOException {
+  Answer<Cluster> create(Deployment.WantedCluster wanted, int kafkaPort) throws IOException {
     Optional<Refusal> refusal = refusalOfDirectory(wanted.logDirectory());
     if (refusal.isPresent()) {
       return Answer.refused(refusal.get());
@@ -361,11 +362,11 @@ final class ClusterFormation {
    * one that the deployment does not list.
    */
   private boolean isLeftOver(String logDirectory) throws IOException {
-    return files.read(logDirectory) instanceof Found.Whole(ClusterFile file)
-        && file.state() != ClusterFile.State.READY;
+    return files.read(logDirectory) instanceof ClusterCopies.Whole(ClusterFile file)
+        && file.state() != ClusterFile.ClusterStage.READY;
   }
 
-  ClusterIdentity identity(Deployment.Wanted wanted) {
+  ClusterIdentity identity(Deployment.WantedCluster wanted) {
     long nowMs = clock.millis();
     List<BrokerIdentity> brokers = new ArrayList<>();
     for (int id = 1; id <= wanted.brokers(); id++) {
@@ -394,7 +395,7 @@ final class ClusterFormation {
    * Returns the number that the cluster had before it was restored, unless another cluster may have
    * had this number since. Otherwise returns the next number.
    */
-  private int number(Deployment.Wanted wanted) {
+  private int number(Deployment.WantedCluster wanted) {
     int next = deployment.nextClusterNumber();
     int former = wanted.formerNumber().orElse(next);
     return former >= next && former - next <= MOST_SKIPPED_NUMBERS ? former : next;

@@ -32,7 +32,7 @@ record ClusterList(List<Cluster> clusters, List<NotServed> notServed) {
    */
   Optional<NotServed> findNotServed(String name) {
     return notServed.stream()
-        .filter(other -> other.state() != NotServed.State.UNLISTED && other.isCalled(name))
+        .filter(other -> other.state() != NotServed.NotServedState.UNLISTED && other.isCalled(name))
         .findFirst();
   }
 
@@ -118,7 +118,9 @@ record ClusterList(List<Cluster> clusters, List<NotServed> notServed) {
 
   /** Returns the damaged clusters. A client that names no cluster may mean one of them. */
   private List<NotServed> damaged() {
-    return notServed.stream().filter(other -> other.state() == NotServed.State.DAMAGED).toList();
+    return notServed.stream()
+        .filter(other -> other.state() == NotServed.NotServedState.DAMAGED)
+        .toList();
   }
 
   private <T> Answer<T> whyNot(String name) {

@@ -104,7 +104,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
    * @param kafkaPort the ports that are asked for, as {@link KafkaPorts} has them; empty if nothing
    *     is said
    */
-  public record Wanted(
+  public record WantedCluster(
       String name,
       int brokers,
       String logDirectory,
@@ -129,7 +129,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
 
   /** Joins the other nodes of a deployment. */
   @FunctionalInterface
-  public interface Joining {
+  public interface NodeJoiner {
     /** Returns the nodes; empty if there is only this one. May wait for the others. */
     Optional<Nodes> join() throws IOException;
   }
@@ -139,7 +139,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
    *
    * @param joining called once the data directories are locked
    */
-  public static Deployment open(Config config, Joining joining) throws IOException {
+  public static Deployment open(Config config, NodeJoiner joining) throws IOException {
     for (Path directory : config.dataDirectories()) {
       config.disk().createDirectoriesDurably(directory);
     }
@@ -211,7 +211,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
     return config.settings().mostTopicPartitions();
   }
 
-  public Answer<Cluster> createCluster(Wanted wanted) {
+  public Answer<Cluster> createCluster(WantedCluster wanted) {
     oneFormationAtATime.lock();
     try {
       PortChoice ports = portChoice(wanted.name(), wanted.brokers());
@@ -271,7 +271,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
     return list().portChoice(cluster, brokers, config.address().kafka(), nodes.map(Nodes::id));
   }
 
-  private Optional<Refusal> refusalOf(Wanted wanted) {
+  private Optional<Refusal> refusalOf(WantedCluster wanted) {
     if (nodes.isPresent() && wanted.brokers() != nodes.get().count()) {
       return Optional.of(
           Refusal.of(
@@ -395,7 +395,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
     if (left.isEmpty()) {
       return ClusterList.notFound(name);
     }
-    if (left.get().state() != NotServed.State.DELETING) {
+    if (left.get().state() != NotServed.NotServedState.DELETING) {
       return Answer.refused(ClusterList.notServedRefusal(left.get()));
     }
     formation.remove(left.get().logDirectory());

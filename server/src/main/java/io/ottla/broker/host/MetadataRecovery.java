@@ -59,7 +59,7 @@ final class MetadataRecovery implements AutoCloseable {
   private long skipTo;
 
   /** A partition as the leader of its data group has it. */
-  private record Held(int group, PartitionReplica replica) {}
+  private record StoredPartition(int group, PartitionReplica replica) {}
 
   MetadataRecovery(Cluster cluster, MetadataGroup metadata, BrokerHomes homes) {
     this.cluster = cluster;
@@ -107,7 +107,7 @@ final class MetadataRecovery implements AutoCloseable {
       return false;
     }
     ClusterView view = metadata.view();
-    Map<UUID, List<Held>> held = partitions(leaders);
+    Map<UUID, List<StoredPartition>> held = partitions(leaders);
     // A broker that was started again meanwhile may show only a part of its partitions.
     for (ClusterDataGroup group : cluster.dataGroups()) {
       if (!group.ledHere().equals(Optional.of(leaders.get(group.number() - 1)))) {
@@ -157,23 +157,23 @@ final class MetadataRecovery implements AutoCloseable {
         .mapToLong(Long::parseLong);
   }
 
-  private static Map<UUID, List<Held>> partitions(List<LedReplica> leaders) {
-    Map<UUID, List<Held>> byTopic = new HashMap<>();
+  private static Map<UUID, List<StoredPartition>> partitions(List<LedReplica> leaders) {
+    Map<UUID, List<StoredPartition>> byTopic = new HashMap<>();
     for (int group = 1; group <= leaders.size(); group++) {
       for (PartitionReplica replica : leaders.get(group - 1).partitions()) {
         byTopic
             .computeIfAbsent(replica.topicId(), _ -> new ArrayList<>())
-            .add(new Held(group, replica));
+            .add(new StoredPartition(group, replica));
       }
     }
     return byTopic;
   }
 
   /** Returns the topics that the view must have in place of its own, or beside them. */
-  private List<Topic> corrections(ClusterView view, Map<UUID, List<Held>> held) {
+  private List<Topic> corrections(ClusterView view, Map<UUID, List<StoredPartition>> held) {
     List<Topic> topics = new ArrayList<>();
     for (Topic listed : view.topics()) {
-      List<Held> partitions = held.getOrDefault(listed.id(), List.of());
+      List<StoredPartition> partitions = held.getOrDefault(listed.id(), List.of());
       Topic topic = partitions.isEmpty() ? renewed(listed) : covering(listed, partitions);
       if (!listed.internal() && !topic.equals(listed)) {
         LOG.warn("topic is corrected after a recovery: was={} is={}", listed, topic);
@@ -208,14 +208,14 @@ final class MetadataRecovery implements AutoCloseable {
    * Returns a topic for partitions that have none. It does not get its old name, since it may be
    * the rest of a restore or of a deletion. Nothing of it expires before a person has looked.
    */
-  private Topic setAside(UUID id, List<Held> partitions) {
+  private Topic setAside(UUID id, List<StoredPartition> partitions) {
     PartitionReplica any = partitions.getFirst().replica();
     String name = "set-aside-" + id.toString().substring(0, 8) + "-" + any.topicName();
     TopicConfig config =
         TopicConfig.withRetention(-1)
             .withCleanupPolicy(CleanupPolicy.COMPACT)
             .withMaxRecordBytes(TopicConfig.MAX_MAX_RECORD_BYTES);
-    for (Held each : partitions) {
+    for (StoredPartition each : partitions) {
       config = keepingMore(config, each.replica().config());
     }
     return new Topic(
@@ -229,9 +229,9 @@ final class MetadataRecovery implements AutoCloseable {
   /**
    * Returns a topic with all its partitions, and with settings that remove none of their events.
    */
-  private Topic covering(Topic listed, List<Held> partitions) {
+  private Topic covering(Topic listed, List<StoredPartition> partitions) {
     TopicConfig config = listed.config();
-    for (Held each : partitions) {
+    for (StoredPartition each : partitions) {
       config = keepingMore(config, each.replica().config());
     }
     List<Integer> groups = placed(listed.groupOfPartition(), partitions);
@@ -239,9 +239,9 @@ final class MetadataRecovery implements AutoCloseable {
   }
 
   /** Returns the group of each partition. One that no group has gets any group. */
-  private List<Integer> placed(List<Integer> listed, List<Held> partitions) {
+  private List<Integer> placed(List<Integer> listed, List<StoredPartition> partitions) {
     List<Integer> groups = new ArrayList<>(listed);
-    for (Held each : partitions) {
+    for (StoredPartition each : partitions) {
       while (groups.size() <= each.replica().partition()) {
         groups.add(1 + groups.size() % cluster.dataGroups().size());
       }

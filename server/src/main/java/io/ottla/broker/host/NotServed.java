@@ -9,9 +9,10 @@ import java.util.Optional;
  * @param name the name, if it is known
  * @param reason a clause that names the problem and a possible remedy
  */
-public record NotServed(String logDirectory, Optional<String> name, State state, String reason) {
+public record NotServed(
+    String logDirectory, Optional<String> name, NotServedState state, String reason) {
   /** The reason why a cluster is not served. */
-  public enum State {
+  public enum NotServedState {
     /**
      * The cluster's own files contradict each other or are incomplete, so the deployment is not
      * ready.

@@ -6,7 +6,7 @@ import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.identity.BrokerHomes;
 import io.ottla.broker.identity.ClusterFile;
 import io.ottla.broker.identity.ClusterFiles;
-import io.ottla.broker.identity.ClusterFiles.Found;
+import io.ottla.broker.identity.ClusterFiles.ClusterCopies;
 import io.ottla.broker.identity.GroupRecovery;
 import io.ottla.broker.identity.HomeAdoption;
 import io.ottla.broker.identity.NodeFile;
@@ -66,9 +66,9 @@ public final class RecoverDeployment implements AutoCloseable {
     List<String> lines = new ArrayList<>();
     for (String logDirectory : files.search()) {
       switch (files.read(logDirectory)) {
-        case Found.Damaged(String reason) ->
+        case ClusterCopies.Damaged(String reason) ->
             lines.add("log_directory " + logDirectory + " is damaged: " + reason);
-        case Found.Whole(ClusterFile file) -> {
+        case ClusterCopies.Whole(ClusterFile file) -> {
           lines.add("cluster " + file.identity().name() + " in log_directory " + logDirectory);
           lines.addAll(adoption(file).report());
           unfinished(file).ifPresent(lines::add);
@@ -97,7 +97,7 @@ public final class RecoverDeployment implements AutoCloseable {
    */
   public Answer<List<String>> adopt(
       String logDirectory, int brokerId, Path directory, boolean execute) throws IOException {
-    if (!(files.read(logDirectory) instanceof Found.Whole(ClusterFile file))) {
+    if (!(files.read(logDirectory) instanceof ClusterCopies.Whole(ClusterFile file))) {
       return Answer.refused(
           RefusalCode.CLUSTER_NOT_FOUND, "there is no whole cluster in " + logDirectory);
     }
@@ -303,7 +303,7 @@ public final class RecoverDeployment implements AutoCloseable {
 
   private Optional<ClusterFile> find(String cluster) throws IOException {
     for (String logDirectory : files.search()) {
-      if (files.read(logDirectory) instanceof Found.Whole(ClusterFile file)
+      if (files.read(logDirectory) instanceof ClusterCopies.Whole(ClusterFile file)
           && file.identity().name().equals(cluster)) {
         return Optional.of(file);
       }

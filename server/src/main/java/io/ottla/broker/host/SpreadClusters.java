@@ -5,7 +5,7 @@ import io.ottla.broker.answer.Done;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.loop.Loop;
-import io.ottla.broker.node.BrokerControl.Action;
+import io.ottla.broker.node.BrokerControl.BrokerAction;
 import io.ottla.broker.node.DeploymentView;
 import io.ottla.broker.node.DeploymentView.Listed;
 import io.ottla.broker.node.NodeAddress;
@@ -104,7 +104,7 @@ final class SpreadClusters implements OwnBrokers, AutoCloseable {
    *
    * @param kafkaPort the choice of its ports, as {@link KafkaPorts} has it
    */
-  Answer<Cluster> create(Deployment.Wanted wanted, int kafkaPort) throws IOException {
+  Answer<Cluster> create(Deployment.WantedCluster wanted, int kafkaPort) throws IOException {
     Optional<Refusal> taken = formation.refusalOfDirectory(wanted.logDirectory());
     if (taken.isPresent()) {
       return Answer.refused(taken.get());
@@ -148,15 +148,15 @@ final class SpreadClusters implements OwnBrokers, AutoCloseable {
   }
 
   /** A step that waits for the other nodes or for the disk. */
-  private interface Step {
+  private interface BlockingStep {
     void run() throws IOException, InterruptedException;
   }
 
-  private static Answer<Done> agree(Step submission) {
+  private static Answer<Done> agree(BlockingStep submission) {
     try {
       submission.run();
       return Answer.ok(Done.DONE);
-    } catch (Nodes.RefusedException e) { // only a creation is ever refused
+    } catch (Nodes.CommandRefusedException e) { // only a creation is ever refused
       return Answer.refused(Refusal.of(RefusalCode.CLUSTER_EXISTS, e.getMessage()).inField("name"));
     } catch (IOException e) {
       return Answer.refused(
@@ -168,7 +168,7 @@ final class SpreadClusters implements OwnBrokers, AutoCloseable {
   }
 
   /** Stops or starts the broker here. Returns why that is not possible; empty if it is done. */
-  private String control(UUID clusterId, Action action) {
+  private String control(UUID clusterId, BrokerAction action) {
     return withId(clusterId)
         .map(cluster -> cluster.control(cluster.places().here().getFirst(), action))
         .orElse("the node does not have the cluster yet");
@@ -214,7 +214,7 @@ final class SpreadClusters implements OwnBrokers, AutoCloseable {
   }
 
   /** Takes a step for one cluster. Its failure is logged once, and keeps no other from its turn. */
-  private void tryOrComplain(ClusterIdentity cluster, Step step) {
+  private void tryOrComplain(ClusterIdentity cluster, BlockingStep step) {
     try {
       step.run();
       complaints.remove(cluster.clusterId());

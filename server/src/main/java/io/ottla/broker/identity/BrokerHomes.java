@@ -68,7 +68,7 @@ public final class BrokerHomes {
    * The decisions that {@link #create} or {@link #open} made for all brokers together. Each is kept
    * until the broker's first start.
    */
-  private final Map<Integer, Decision> decided = new HashMap<>();
+  private final Map<Integer, HomeDecision> decided = new HashMap<>();
 
   /**
    * The disk and the data directories that hold a cluster's homes, and the cluster's clock.
@@ -83,10 +83,10 @@ public final class BrokerHomes {
     }
   }
 
-  private sealed interface Decision {
-    record Start(boolean known) implements Decision {}
+  private sealed interface HomeDecision {
+    record Start(boolean known) implements HomeDecision {}
 
-    record Refuse(HomeRefusedException why) implements Decision {}
+    record Refuse(HomeRefusedException why) implements HomeDecision {}
 
     static Refuse refuse(String reason, @Nullable IOException cause) {
       return new Refuse(new HomeRefusedException(reason, cause));
@@ -113,7 +113,7 @@ public final class BrokerHomes {
   public void announce() throws IOException {
     lock.lock();
     try {
-      write(ClusterFile.State.CREATING, current.brokers());
+      write(ClusterFile.ClusterStage.CREATING, current.brokers());
     } finally {
       lock.unlock();
     }
@@ -134,10 +134,10 @@ public final class BrokerHomes {
                 ? home.startingFrom(0).movedTo(inspector.firstPlace(home.id()).toString()).started()
                 : home);
       }
-      write(ClusterFile.State.CREATING, homes);
+      write(ClusterFile.ClusterStage.CREATING, homes);
       for (Home home : here()) {
         writeBroker(home.id());
-        decided.put(home.id(), new Decision.Start(known));
+        decided.put(home.id(), new HomeDecision.Start(known));
       }
     } finally {
       lock.unlock();
@@ -148,7 +148,7 @@ public final class BrokerHomes {
   public void ready() throws IOException {
     lock.lock();
     try {
-      write(ClusterFile.State.READY, current.brokers());
+      write(ClusterFile.ClusterStage.READY, current.brokers());
       for (Home home : here()) {
         writeBroker(home.id());
       }
@@ -168,7 +168,7 @@ public final class BrokerHomes {
     try {
       ClusterFile before = current;
       try {
-        write(ClusterFile.State.DELETING, before.brokers());
+        write(ClusterFile.ClusterStage.DELETING, before.brokers());
       } catch (IOException e) {
         takeBack(before, e);
         throw e;
@@ -179,20 +179,20 @@ public final class BrokerHomes {
   }
 
   private void takeBack(ClusterFile before, IOException failure) {
-    if (before.state() != ClusterFile.State.READY) {
+    if (before.state() != ClusterFile.ClusterStage.READY) {
       return;
     }
     try {
-      write(ClusterFile.State.READY, before.brokers());
+      write(ClusterFile.ClusterStage.READY, before.brokers());
     } catch (IOException e) {
       failure.addSuppressed(e);
-      current = current.next(ClusterFile.State.DELETING, before.brokers());
+      current = current.next(ClusterFile.ClusterStage.DELETING, before.brokers());
     }
   }
 
   /** Returns whether the cluster is complete and not marked for removal. */
   public boolean isReady() {
-    return current().state() == ClusterFile.State.READY;
+    return current().state() == ClusterFile.ClusterStage.READY;
   }
 
   /** Returns the choice of ports for Kafka's clients; empty for a cluster of an older build. */
@@ -301,13 +301,13 @@ public final class BrokerHomes {
   public boolean prepare(int id, Set<Integer> wholeElsewhere) throws IOException {
     lock.lock();
     try {
-      Decision decision = decided.remove(id);
+      HomeDecision decision = decided.remove(id);
       if (decision == null) {
         decision = decide(findAll(), Set.of(id), wholeElsewhere).get(id);
       }
       return switch (decision) {
-        case Decision.Start(boolean known) -> known;
-        case Decision.Refuse(HomeRefusedException why) -> throw why;
+        case HomeDecision.Start(boolean known) -> known;
+        case HomeDecision.Refuse(HomeRefusedException why) -> throw why;
       };
     } finally {
       lock.unlock();
@@ -381,7 +381,7 @@ public final class BrokerHomes {
     return found;
   }
 
-  private Map<Integer, Decision> decide(
+  private Map<Integer, HomeDecision> decide(
       Map<Integer, HomeFinding> found, Set<Integer> starting, Set<Integer> wholeElsewhere) {
     Set<Integer> own = new TreeSet<>(wholeElsewhere);
     found.forEach(
@@ -390,7 +390,7 @@ public final class BrokerHomes {
             own.add(id);
           }
         });
-    Map<Integer, Decision> decisions = new HashMap<>();
+    Map<Integer, HomeDecision> decisions = new HashMap<>();
     Map<Integer, HomeFinding> go = new TreeMap<>();
     for (int id : starting) {
       HomeFinding finding = found.get(id);
@@ -398,7 +398,7 @@ public final class BrokerHomes {
       if (failure == null && (own.contains(id) || inspector.canBeRebuilt(id, own))) {
         go.put(id, finding);
       } else {
-        decisions.put(id, Decision.refuse(refusal(id, finding), failure));
+        decisions.put(id, HomeDecision.refuse(refusal(id, finding), failure));
       }
     }
     decisions.putAll(settle(go, own));
@@ -423,8 +423,8 @@ public final class BrokerHomes {
    * Records that these brokers start. Sets aside directories that do not belong to them, and
    * recreates the brokers concerned.
    */
-  private Map<Integer, Decision> settle(Map<Integer, HomeFinding> go, Set<Integer> own) {
-    Map<Integer, Decision> decisions = new HashMap<>();
+  private Map<Integer, HomeDecision> settle(Map<Integer, HomeFinding> go, Set<Integer> own) {
+    Map<Integer, HomeDecision> decisions = new HashMap<>();
     if (go.isEmpty()) {
       return decisions;
     }
@@ -469,16 +469,16 @@ public final class BrokerHomes {
    * Decides for a broker whose start could not be recorded, for example on a full disk. A broker
    * with its own directory starts anyway, but an old copy of it is then detected less reliably.
    */
-  private static Decision withoutNote(int id, boolean own, IOException failure) {
+  private static HomeDecision withoutNote(int id, boolean own, IOException failure) {
     return own
-        ? new Decision.Start(true)
-        : Decision.refuse(
+        ? new HomeDecision.Start(true)
+        : HomeDecision.refuse(
             "broker " + id + " cannot be made again: cluster.json cannot be written: " + failure,
             failure);
   }
 
   /** Settles one broker. Adds it to {@code noted} once directory and cluster file agree. */
-  private Decision settleOne(int id, HomeFinding finding, boolean own, Set<Integer> noted) {
+  private HomeDecision settleOne(int id, HomeFinding finding, boolean own, Set<Integer> noted) {
     Path place = HomeInspector.place(finding.dataDirectory(), current, id);
     try {
       if (!own) {
@@ -494,12 +494,12 @@ public final class BrokerHomes {
       if (own) {
         setAside.prune(place);
       }
-      return new Decision.Start(true);
+      return new HomeDecision.Start(true);
     } catch (IOException e) {
       LOG.warn("identity of a broker cannot be written: cluster={} broker={}", name(), id, e);
       return own
-          ? new Decision.Start(true)
-          : Decision.refuse("broker " + id + " cannot be made again: " + e, e);
+          ? new HomeDecision.Start(true)
+          : HomeDecision.refuse("broker " + id + " cannot be made again: " + e, e);
     }
   }
 
@@ -529,7 +529,7 @@ public final class BrokerHomes {
    * Writes the cluster's file. If this throws, the next write has a higher revision than any copy
    * that may have been written.
    */
-  private void write(ClusterFile.State state, List<Home> homes) throws IOException {
+  private void write(ClusterFile.ClusterStage state, List<Home> homes) throws IOException {
     ClusterFile before = current;
     ClusterFile next = before.next(state, homes);
     current = next;

@@ -26,7 +26,7 @@ import java.util.UUID;
 public record ClusterFile(
     int version,
     long revision,
-    State state,
+    ClusterStage state,
     ClusterIdentity identity,
     List<Home> brokers,
     OptionalInt kafkaPort,
@@ -41,7 +41,7 @@ public record ClusterFile(
   public record Recovered(boolean isPending, long skippedTo) {}
 
   /** The stages of a cluster's life. */
-  public enum State {
+  public enum ClusterStage {
     CREATING,
     READY,
     DELETING
@@ -114,7 +114,7 @@ public record ClusterFile(
   }
 
   /** The format of an older build, which had no homes. */
-  record Version1(int version, State state, ClusterIdentity identity) {
+  record Version1(int version, ClusterStage state, ClusterIdentity identity) {
     ClusterFile upgrade() {
       return new ClusterFile(
           SealedJson.VERSION,
@@ -132,7 +132,7 @@ public record ClusterFile(
     return new ClusterFile(
         SealedJson.VERSION,
         0,
-        State.CREATING,
+        ClusterStage.CREATING,
         identity,
         newHomes(identity),
         OptionalInt.of(kafkaPort),
@@ -148,7 +148,7 @@ public record ClusterFile(
     return homes;
   }
 
-  ClusterFile next(State newState, List<Home> homes) {
+  ClusterFile next(ClusterStage newState, List<Home> homes) {
     return new ClusterFile(
         SealedJson.VERSION, revision + 1, newState, identity, homes, kafkaPort, recovered);
   }

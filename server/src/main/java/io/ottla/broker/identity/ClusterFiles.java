@@ -72,15 +72,15 @@ public final class ClusterFiles {
   }
 
   /** The joint result of reading all copies of a cluster's file. */
-  public sealed interface Found {
+  public sealed interface ClusterCopies {
     /** The newest of the whole copies. */
-    record Whole(ClusterFile file) implements Found {}
+    record Whole(ClusterFile file) implements ClusterCopies {}
 
     /**
      * The result if no copy is whole, or if the copies contradict each other. The reason is a
      * clause.
      */
-    record Damaged(String reason) implements Found {}
+    record Damaged(String reason) implements ClusterCopies {}
   }
 
   /**
@@ -88,7 +88,7 @@ public final class ClusterFiles {
    *
    * @throws NewerFormatException if a newer build wrote one of the copies
    */
-  public Found read(String logDirectory) throws NewerFormatException {
+  public ClusterCopies read(String logDirectory) throws NewerFormatException {
     List<IdentityRead<ClusterFile>> main = readMain(logDirectory);
     List<String> damage = new ArrayList<>();
     List<ClusterFile> inBrokers = inBrokers(logDirectory, damage);
@@ -97,12 +97,12 @@ public final class ClusterFiles {
     if (whole.isEmpty()) {
       whole.addAll(inBrokers);
       if (whole.isEmpty()) {
-        return new Found.Damaged(whyNone(logDirectory, main, damage));
+        return new ClusterCopies.Damaged(whyNone(logDirectory, main, damage));
       }
     }
     UUID id = whole.getFirst().identity().clusterId();
     if (whole.stream().anyMatch(file -> !file.identity().clusterId().equals(id))) {
-      return new Found.Damaged("its directories hold the cluster.json of several clusters");
+      return new ClusterCopies.Damaged("its directories hold the cluster.json of several clusters");
     }
     for (ClusterFile file : inBrokers) {
       if (file.identity().clusterId().equals(id)) {
@@ -112,12 +112,12 @@ public final class ClusterFiles {
     ClusterFile newest =
         whole.stream().max(Comparator.comparingLong(ClusterFile::revision)).orElseThrow();
     if (!newest.identity().logDirectory().equals(logDirectory)) {
-      return new Found.Damaged(
+      return new ClusterCopies.Damaged(
           "its cluster.json is that of a cluster in log_directory "
               + newest.identity().logDirectory()
               + ": was the directory moved or copied?");
     }
-    return new Found.Whole(newest);
+    return new ClusterCopies.Whole(newest);
   }
 
   private List<IdentityRead<ClusterFile>> readMain(String logDirectory)
@@ -189,7 +189,7 @@ public final class ClusterFiles {
    */
   void restore(ClusterFile file) throws IOException {
     String logDirectory = file.identity().logDirectory();
-    Restored restored = new Restored();
+    CopyMending restored = new CopyMending();
     for (IdentityRead<ClusterFile> read : readMain(logDirectory)) {
       if (!paths(logDirectory).contains(read.path())) {
         continue;

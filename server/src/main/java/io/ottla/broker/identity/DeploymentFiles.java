@@ -1,6 +1,6 @@
 package io.ottla.broker.identity;
 
-import io.ottla.broker.identity.ClusterFiles.Found;
+import io.ottla.broker.identity.ClusterFiles.ClusterCopies;
 import io.ottla.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -98,7 +98,7 @@ public final class DeploymentFiles {
     refuseStrangers(whole, newest);
     int next = newest.nextClusterNumber();
     for (String logDirectory : clusters.searchIfPossible()) {
-      if (clusters.read(logDirectory) instanceof Found.Whole(ClusterFile file)) {
+      if (clusters.read(logDirectory) instanceof ClusterCopies.Whole(ClusterFile file)) {
         next = Math.max(next, file.identity().number() + 1);
       }
     }
@@ -147,8 +147,8 @@ public final class DeploymentFiles {
     }
     int next = 0;
     for (String logDirectory : found) {
-      Found read = clusters.read(logDirectory);
-      if (read instanceof Found.Damaged(String reason)) {
+      ClusterCopies read = clusters.read(logDirectory);
+      if (read instanceof ClusterCopies.Damaged(String reason)) {
         throw new IOException(
             lost
                 + "; and the cluster in log_directory "
@@ -157,7 +157,7 @@ public final class DeploymentFiles {
                 + reason
                 + ": put one of these files back from a backup, or move that directory away");
       }
-      if (read instanceof Found.Whole(ClusterFile file)) {
+      if (read instanceof ClusterCopies.Whole(ClusterFile file)) {
         next = Math.max(next, file.identity().number() + 1);
       }
     }
@@ -171,7 +171,7 @@ public final class DeploymentFiles {
   }
 
   private void restore(List<IdentityRead<DeploymentFile>> reads) throws IOException {
-    Restored restored = new Restored();
+    CopyMending restored = new CopyMending();
     for (IdentityRead<DeploymentFile> read : reads) {
       read.damage()
           .ifPresent(

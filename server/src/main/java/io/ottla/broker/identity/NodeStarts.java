@@ -19,7 +19,7 @@ import java.util.UUID;
  * @param seen the marks with which nodes have taken part, this one included. A node has several
  *     only while it is not known that one follows from the other
  */
-public record NodeStarts(List<Mark> own, List<Mark> seen) {
+public record NodeStarts(List<StartMark> own, List<StartMark> seen) {
   /** The number of starts that are remembered. A mark from before them condemns nobody. */
   private static final int KEPT_STARTS = 16;
 
@@ -35,50 +35,50 @@ public record NodeStarts(List<Mark> own, List<Mark> seen) {
    * @param run the random id of that start, which tells two copies with equal numbers apart
    * @param beat a number that grows every few seconds while the node runs
    */
-  public record Mark(UUID node, long start, UUID run, long beat) {
+  public record StartMark(UUID node, long start, UUID run, long beat) {
     /** The order of the marks that one directory has made. */
-    public static final Comparator<Mark> ORDER =
-        Comparator.comparingLong(Mark::start).thenComparingLong(Mark::beat);
+    public static final Comparator<StartMark> ORDER =
+        Comparator.comparingLong(StartMark::start).thenComparingLong(StartMark::beat);
   }
 
   /** Returns the state before a node's first start. Its id then stands for that of a start. */
   public static NodeStarts none(UUID node) {
-    return new NodeStarts(List.of(new Mark(node, 0, node, 0)), List.of());
+    return new NodeStarts(List.of(new StartMark(node, 0, node, 0)), List.of());
   }
 
   /** The node's newest mark. */
-  public Mark now() {
+  public StartMark now() {
     return own.getLast();
   }
 
   /** Returns the state after one more start. */
   public NodeStarts started() {
-    List<Mark> more =
+    List<StartMark> more =
         new ArrayList<>(own.subList(Math.max(0, own.size() - KEPT_STARTS + 1), own.size()));
-    more.add(new Mark(now().node(), now().start() + 1, UUID.randomUUID(), 0));
+    more.add(new StartMark(now().node(), now().start() + 1, UUID.randomUUID(), 0));
     return new NodeStarts(more, seen);
   }
 
   /** Returns the state after one more beat. */
   public NodeStarts beaten() {
-    List<Mark> later = new ArrayList<>(own);
-    Mark last = later.removeLast();
-    later.add(new Mark(last.node(), last.start(), last.run(), last.beat() + 1));
+    List<StartMark> later = new ArrayList<>(own);
+    StartMark last = later.removeLast();
+    later.add(new StartMark(last.node(), last.start(), last.run(), last.beat() + 1));
     return new NodeStarts(later, seen);
   }
 
   /** Returns whether this directory has made a mark, as far as it remembers. */
-  private boolean has(Mark mark) {
+  private boolean has(StartMark mark) {
     return mark.start() < own.getFirst().start()
         || own.stream().anyMatch(any -> any.run().equals(mark.run()) && any.beat() >= mark.beat());
   }
 
   /** Like {@link #has}, for what a node has said a moment ago: it may have beaten since. */
-  private boolean hasOrRuns(Mark mark) {
+  private boolean hasOrRuns(StartMark mark) {
     return mark.node().equals(now().node()) && (has(mark) || mark.run().equals(now().run()));
   }
 
-  private List<Mark> seenOf(UUID node) {
+  private List<StartMark> seenOf(UUID node) {
     return seen.stream().filter(mark -> mark.node().equals(node)).toList();
   }
 
@@ -94,7 +94,7 @@ public record NodeStarts(List<Mark> own, List<Mark> seen) {
 
   /** Returns the start of a node that takes part; empty while several were seen. */
   public Optional<UUID> runOf(UUID node) {
-    List<Mark> marks = seenOf(node);
+    List<StartMark> marks = seenOf(node);
     return marks.size() > 1
         ? Optional.empty()
         : Optional.of(marks.isEmpty() ? node : marks.getFirst().run());
@@ -111,15 +111,15 @@ public record NodeStarts(List<Mark> own, List<Mark> seen) {
    * Returns the state with a mark that has been seen. One of an earlier start is no news, except to
    * the node itself, which alone can tell whether it has made it.
    */
-  public NodeStarts seeing(Mark mark) {
+  public NodeStarts seeing(StartMark mark) {
     boolean isOwn = mark.node().equals(now().node());
-    for (Mark known : seenOf(mark.node())) {
+    for (StartMark known : seenOf(mark.node())) {
       boolean isKnown = known.run().equals(mark.run()) && known.beat() >= mark.beat();
       if (isKnown || (known.start() > mark.start() && !isOwn)) {
         return this;
       }
     }
-    List<Mark> more = new ArrayList<>(seen);
+    List<StartMark> more = new ArrayList<>(seen);
     more.removeIf(known -> known.run().equals(mark.run()));
     more.add(mark);
     return new NodeStarts(own, more);
@@ -127,8 +127,8 @@ public record NodeStarts(List<Mark> own, List<Mark> seen) {
 
   /** Returns the state in which the newest of the marks that a node has stands for all of them. */
   public NodeStarts shortenedBy(NodeStarts node) {
-    List<Mark> passed = seen.stream().filter(node::hasOrRuns).sorted(Mark.ORDER).toList();
-    List<Mark> left = new ArrayList<>(seen);
+    List<StartMark> passed = seen.stream().filter(node::hasOrRuns).sorted(StartMark.ORDER).toList();
+    List<StartMark> left = new ArrayList<>(seen);
     left.removeAll(passed.subList(0, Math.max(0, passed.size() - 1)));
     return new NodeStarts(own, left);
   }

@@ -66,7 +66,7 @@ final class SetAside {
    * A directory that was set aside, and its number. The number is 0 if an older build set the
    * directory aside without a number.
    */
-  private record Numbered(int number, SetAsideDirectory directory) {}
+  private record NumberedDirectory(int number, SetAsideDirectory directory) {}
 
   SetAside(Disk disk, GuardedClock clock) {
     this.disk = disk;
@@ -135,11 +135,11 @@ final class SetAside {
 
   /** Returns the directories that were set aside beside a broker's place, the oldest first. */
   List<SetAsideDirectory> of(Path brokerDirectory) throws IOException {
-    return numbered(brokerDirectory).stream().map(Numbered::directory).toList();
+    return numbered(brokerDirectory).stream().map(NumberedDirectory::directory).toList();
   }
 
-  private List<Numbered> numbered(Path brokerDirectory) throws IOException {
-    List<Numbered> found = new ArrayList<>();
+  private List<NumberedDirectory> numbered(Path brokerDirectory) throws IOException {
+    List<NumberedDirectory> found = new ArrayList<>();
     for (Path path : disk.list(brokerDirectory.getParent())) {
       Optional<Matcher> name = match(brokerDirectory, path);
       if (name.isPresent()) {
@@ -147,7 +147,7 @@ final class SetAside {
       }
     }
     found.sort(
-        Comparator.comparingInt(Numbered::number)
+        Comparator.comparingInt(NumberedDirectory::number)
             .thenComparing(each -> each.directory().since())
             .thenComparing(each -> each.directory().path()));
     return found;
@@ -165,7 +165,7 @@ final class SetAside {
     return name.group(2) == null ? 0 : Integer.parseInt(name.group(2));
   }
 
-  private Optional<Numbered> parse(Path path, Matcher name) throws IOException {
+  private Optional<NumberedDirectory> parse(Path path, Matcher name) throws IOException {
     Instant since;
     try {
       since = TIME.parse(name.group(3), Instant::from);
@@ -178,7 +178,8 @@ final class SetAside {
       sizes.put(path, size); // the directory does not change any more
     }
     return Optional.of(
-        new Numbered(number(name), new SetAsideDirectory(path, since, size, name.group(4))));
+        new NumberedDirectory(
+            number(name), new SetAsideDirectory(path, since, size, name.group(4))));
   }
 
   private long sizeBytes(Path path) throws IOException {
@@ -203,11 +204,11 @@ final class SetAside {
    * whole.
    */
   void prune(Path brokerDirectory) throws IOException {
-    List<Numbered> all = numbered(brokerDirectory);
+    List<NumberedDirectory> all = numbered(brokerDirectory);
     long limitBytes = totalBytes(brokerDirectory) / SHARE_OF_DISK;
     long heldBytes = all.stream().mapToLong(each -> each.directory().sizeBytes()).sum();
     List<SetAsideDirectory> inOrder =
-        all.stream().filter(each -> each.number() > 0).map(Numbered::directory).toList();
+        all.stream().filter(each -> each.number() > 0).map(NumberedDirectory::directory).toList();
     for (SetAsideDirectory old : inOrder.subList(0, Math.max(0, inOrder.size() - KEPT))) {
       if (clock.ageMs(old.since().toEpochMilli()) > YOUNG_MS || heldBytes > limitBytes) {
         LOG.warn(

@@ -5,7 +5,7 @@ import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.coordinate.ConsumerRegistration;
 import io.ottla.broker.coordinate.CoordinatorRunner;
 import io.ottla.broker.coordinate.CoordinatorRunner.DecisionContext;
-import io.ottla.broker.coordinate.CoordinatorRunner.Granted;
+import io.ottla.broker.coordinate.CoordinatorRunner.GrantedValue;
 import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.coordinate.LeaderWait;
 import io.ottla.broker.serve.PartitionWaiters.Waiter;
@@ -16,7 +16,7 @@ import io.ottla.groups.ConsumerRequest;
 import io.ottla.groups.ConsumerRequest.Matches;
 import io.ottla.groups.GroupReply.MemberName;
 import io.ottla.groups.classic.ClassicReply;
-import io.ottla.groups.classic.ClassicReply.Done;
+import io.ottla.groups.classic.ClassicReply.Acknowledged;
 import io.ottla.groups.classic.ClassicReply.Joined;
 import io.ottla.groups.classic.ClassicReply.Left;
 import io.ottla.groups.classic.ClassicReply.Synced;
@@ -89,7 +89,7 @@ public final class GroupMembership {
   }
 
   /** Keeps a member's session alive. */
-  public Answer<ClassicReply<Done>> heartbeat(
+  public Answer<ClassicReply<Acknowledged>> heartbeat(
       ServingCluster cluster, ClassicRequest.Heartbeat request) {
     return decide(cluster, request, s -> s.classic().heartbeat(request, s.topics(), s.nowMs()));
   }
@@ -173,8 +173,9 @@ public final class GroupMembership {
       throws InterruptedException {
     CoordinatorRunner runner = coordinators.of(cluster, request.group());
     return switch (runner.decide(begin)) {
-      case Answer.Refused<Granted<ClassicReply<T>>>(Refusal refusal) -> Answer.refused(refusal);
-      case Answer.Ok<Granted<ClassicReply<T>>>(Granted<ClassicReply<T>> granted) ->
+      case Answer.Refused<GrantedValue<ClassicReply<T>>>(Refusal refusal) ->
+          Answer.refused(refusal);
+      case Answer.Ok<GrantedValue<ClassicReply<T>>>(GrantedValue<ClassicReply<T>> granted) ->
           granted.value() instanceof Waiting<T>(Ticket ticket, long _)
               ? await(cluster, runner, granted, ticket, ask)
               : Answer.ok(granted.value());
@@ -185,7 +186,7 @@ public final class GroupMembership {
   private static <T> Answer<ClassicReply<T>> await(
       ServingCluster cluster,
       CoordinatorRunner runner,
-      Granted<ClassicReply<T>> waiting,
+      GrantedValue<ClassicReply<T>> waiting,
       Ticket ticket,
       BiFunction<DecisionContext, Ticket, Decision<ClassicReply<T>>> ask)
       throws InterruptedException {

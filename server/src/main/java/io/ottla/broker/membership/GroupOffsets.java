@@ -14,10 +14,10 @@ import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.groups.classic.ClassicRefusal;
 import io.ottla.groups.classic.ClassicReply;
-import io.ottla.groups.classic.ClassicReply.Done;
+import io.ottla.groups.classic.ClassicReply.Acknowledged;
 import io.ottla.groups.classic.ClassicRequest;
-import io.ottla.groups.classic.ClassicRequest.Caller;
-import io.ottla.groups.classic.ClassicRequest.NamedPartition;
+import io.ottla.groups.classic.ClassicRequest.CommittedPartition;
+import io.ottla.groups.classic.ClassicRequest.RequestingMember;
 import io.ottla.groups.decision.LogBounds;
 import io.ottla.groups.state.CommittedOffset;
 import io.ottla.groups.state.Group;
@@ -60,15 +60,17 @@ public final class GroupOffsets {
    * @param leaderEpoch the leader epoch of the last record read, -1 if not known
    * @param metadata the caller's own text; empty if there is none
    */
-  public record Commit(NamedPartition partition, long offset, int leaderEpoch, String metadata) {}
+  public record KafkaCommit(
+      CommittedPartition partition, long offset, int leaderEpoch, String metadata) {}
 
   /**
    * A request to commit.
    *
    * @param generation {@link ClassicRequest#NO_GENERATION} if the caller is no member
    */
-  public record CommitRequest(String group, Caller caller, int generation, List<Commit> commits) {
-    public CommitRequest {
+  public record KafkaCommitRequest(
+      String group, RequestingMember caller, int generation, List<KafkaCommit> commits) {
+    public KafkaCommitRequest {
       commits = List.copyOf(commits);
     }
   }
@@ -78,14 +80,15 @@ public final class GroupOffsets {
    *
    * @param refusals why single offsets were not committed, in the order of the request
    */
-  public record CommitOutcome(ClassicReply<Done> reply, List<Optional<RefusalCode>> refusals) {
+  public record CommitOutcome(
+      ClassicReply<Acknowledged> reply, List<Optional<RefusalCode>> refusals) {
     public CommitOutcome {
       refusals = List.copyOf(refusals);
     }
   }
 
   /** Commits the offsets that are valid. An answered commit is on the disks of a majority. */
-  public Answer<CommitOutcome> commit(ServingCluster cluster, CommitRequest request) {
+  public Answer<CommitOutcome> commit(ServingCluster cluster, KafkaCommitRequest request) {
     Optional<Refusal> refusal = refusal(cluster, request.group());
     if (refusal.isPresent()) {
       return Answer.refused(refusal.get());
@@ -93,7 +96,7 @@ public final class GroupOffsets {
     long nowMs = cluster.clock().millis();
     List<Optional<RefusalCode>> refusals = new ArrayList<>();
     SortedMap<TopicPartition, CommittedOffset> offsets = new TreeMap<>();
-    for (Commit commit : request.commits()) {
+    for (KafkaCommit commit : request.commits()) {
       switch (check(cluster, request.group(), commit)) {
         case Answer.Ok<Topic>(Topic topic) -> {
           refusals.add(Optional.empty());
@@ -121,7 +124,7 @@ public final class GroupOffsets {
    * a client that knows no epochs, and says as little as -1.
    */
   private static CommittedOffset stored(
-      LogBounds bounds, TopicPartition partition, Commit commit, long nowMs) {
+      LogBounds bounds, TopicPartition partition, KafkaCommit commit, long nowMs) {
     long offset = commit.offset();
     int leaderEpoch =
         commit.leaderEpoch() > 0 ? commit.leaderEpoch() : bounds.epochBefore(partition, offset);
@@ -136,8 +139,8 @@ public final class GroupOffsets {
         .or(() -> directory.permit().refusalOfGroup(cluster.name(), group));
   }
 
-  private Answer<Topic> check(ServingCluster cluster, String group, Commit commit) {
-    NamedPartition partition = commit.partition();
+  private Answer<Topic> check(ServingCluster cluster, String group, KafkaCommit commit) {
+    CommittedPartition partition = commit.partition();
     if (!directory.permit().coversTopicIn(cluster.name(), partition.topic(), group)) {
       return Answer.refused(RefusalCode.FORBIDDEN, "no right to the topic");
     }
@@ -154,7 +157,7 @@ public final class GroupOffsets {
   }
 
   /** Returns the commits of a group in the topics that the caller may see; none without a group. */
-  public Answer<SortedMap<NamedPartition, CommittedOffset>> fetch(
+  public Answer<SortedMap<CommittedPartition, CommittedOffset>> fetch(
       ServingCluster cluster, String group) {
     Optional<Refusal> forbidden = described.permit().refusalOfGroup(cluster.name(), group);
     if (forbidden.isPresent()) {
@@ -175,11 +178,12 @@ public final class GroupOffsets {
     return described.permit().coversTopicIn(cluster.name(), topic, group);
   }
 
-  private SortedMap<NamedPartition, CommittedOffset> named(ServingCluster cluster, Group group) {
-    SortedMap<NamedPartition, CommittedOffset> named =
+  private SortedMap<CommittedPartition, CommittedOffset> named(
+      ServingCluster cluster, Group group) {
+    SortedMap<CommittedPartition, CommittedOffset> named =
         new TreeMap<>(
-            Comparator.comparing(NamedPartition::topic)
-                .thenComparingInt(NamedPartition::partition));
+            Comparator.comparing(CommittedPartition::topic)
+                .thenComparingInt(CommittedPartition::partition));
     LogBounds bounds = new LeaderBounds(cluster);
     group
         .offsets()
@@ -192,7 +196,7 @@ public final class GroupOffsets {
                     .ifPresent(
                         topic ->
                             named.put(
-                                new NamedPartition(topic.name(), partition.partition()),
+                                new CommittedPartition(topic.name(), partition.partition()),
                                 offset.isUnfit()
                                     ? offset
                                     : offset.at(bounds.stillIs(partition, offset)))));
@@ -205,16 +209,16 @@ public final class GroupOffsets {
    * @return why single commits stay, in the order of the request
    */
   public Answer<ClassicReply<List<Optional<RefusalCode>>>> forget(
-      ServingCluster cluster, String group, List<NamedPartition> partitions) {
+      ServingCluster cluster, String group, List<CommittedPartition> partitions) {
     Optional<Refusal> forbidden = directory.permit().refusalOfGroup(cluster.name(), group);
     if (forbidden.isPresent()) {
       return Answer.refused(forbidden.get());
     }
-    Map<NamedPartition, RefusalCode> refused = new HashMap<>();
+    Map<CommittedPartition, RefusalCode> refused = new HashMap<>();
     SortedMap<TopicPartition, String> found = new TreeMap<>();
-    Map<TopicPartition, NamedPartition> names = new HashMap<>();
-    for (NamedPartition partition : partitions) {
-      switch (check(cluster, group, new Commit(partition, 0, -1, ""))) {
+    Map<TopicPartition, CommittedPartition> names = new HashMap<>();
+    for (CommittedPartition partition : partitions) {
+      switch (check(cluster, group, new KafkaCommit(partition, 0, -1, ""))) {
         case Answer.Ok<Topic>(Topic topic) -> {
           TopicPartition id = new TopicPartition(topic.id(), partition.partition());
           found.put(id, topic.name());

@@ -33,20 +33,20 @@ public final class TopicPatterns {
       java.util.regex.Pattern.compile("\\{(?:\\d+,)?(\\d+),?}");
 
   /** Each heartbeat asks again, and all members of a group mostly have one pattern. */
-  private final Cache<Asked, List<String>> remembered =
+  private final Cache<PatternKey, List<String>> remembered =
       Caffeine.newBuilder()
           .executor(Runnable::run)
           .maximumWeight(MOST_REMEMBERED_BYTES)
-          .<Asked, List<String>>weigher(
+          .<PatternKey, List<String>>weigher(
               (asked, names) -> ENTRY_BYTES + asked.pattern().length() + Long.BYTES * names.size())
           .build();
 
-  private record Asked(UUID cluster, long appliedIndex, String pattern) {}
+  private record PatternKey(UUID cluster, long appliedIndex, String pattern) {}
 
   /** Returns the names of the cluster's topics that match now. */
   Answer<List<String>> matches(ServingCluster cluster, String pattern) {
     ClusterView view = cluster.view();
-    Asked asked = new Asked(cluster.id(), view.appliedIndex(), pattern);
+    PatternKey asked = new PatternKey(cluster.id(), view.appliedIndex(), pattern);
     List<String> known = remembered.getIfPresent(asked);
     if (known != null) {
       return Answer.ok(known);

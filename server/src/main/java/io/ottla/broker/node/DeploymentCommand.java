@@ -19,14 +19,14 @@ import java.util.UUID;
  * @param kafkaPort the choice of ports for Kafka's clients, as {@link KafkaPorts} has it
  */
 record DeploymentCommand(
-    Kind kind,
+    CommandKind kind,
     UUID id,
     Optional<ClusterIdentity> identity,
     int node,
     Optional<String> tokens,
     OptionalInt kafkaPort) {
   /** The kinds of commands. */
-  enum Kind {
+  enum CommandKind {
     /** Adds a cluster. It gets a number that no cluster ever had. */
     CREATE,
     /** Removes a cluster. */
@@ -41,14 +41,14 @@ record DeploymentCommand(
     TOKENS
   }
 
-  private static DeploymentCommand of(Kind kind, UUID id, int node) {
+  private static DeploymentCommand of(CommandKind kind, UUID id, int node) {
     return new DeploymentCommand(
         kind, id, Optional.empty(), node, Optional.empty(), OptionalInt.empty());
   }
 
   static DeploymentCommand create(ClusterIdentity identity, int kafkaPort) {
     return new DeploymentCommand(
-        Kind.CREATE,
+        CommandKind.CREATE,
         identity.clusterId(),
         Optional.of(identity),
         0,
@@ -58,24 +58,29 @@ record DeploymentCommand(
 
   static DeploymentCommand listenOn(UUID id, int kafkaPort) {
     return new DeploymentCommand(
-        Kind.LISTEN, id, Optional.empty(), 0, Optional.empty(), OptionalInt.of(kafkaPort));
+        CommandKind.LISTEN, id, Optional.empty(), 0, Optional.empty(), OptionalInt.of(kafkaPort));
   }
 
   static DeploymentCommand delete(UUID id) {
-    return of(Kind.DELETE, id, 0);
+    return of(CommandKind.DELETE, id, 0);
   }
 
   static DeploymentCommand made(UUID id, int node) {
-    return of(Kind.MADE, id, node);
+    return of(CommandKind.MADE, id, node);
   }
 
   static DeploymentCommand replace(int node, UUID by) {
-    return of(Kind.REPLACE, by, node);
+    return of(CommandKind.REPLACE, by, node);
   }
 
   static DeploymentCommand tokens(String before, String after) {
     return new DeploymentCommand(
-        Kind.TOKENS, digest(before), Optional.empty(), 0, Optional.of(after), OptionalInt.empty());
+        CommandKind.TOKENS,
+        digest(before),
+        Optional.empty(),
+        0,
+        Optional.of(after),
+        OptionalInt.empty());
   }
 
   /** Tells two contents of the file of tokens apart. */

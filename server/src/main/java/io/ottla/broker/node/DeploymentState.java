@@ -112,11 +112,11 @@ final class DeploymentState implements ReplicatedState {
 
   @Override
   public Capture capture() {
-    return new ViewCapture(view);
+    return new DeploymentCapture(view);
   }
 
   /** A captured view, which is immutable. */
-  private record ViewCapture(DeploymentView view) implements Capture {
+  private record DeploymentCapture(DeploymentView view) implements Capture {
     @Override
     public void force() {}
 

@@ -39,7 +39,7 @@ final class Founding {
    * @param file the node's file, which names its deployment if there is one now
    * @param waitsFor what the node waits for, as a sentence; empty if it belongs to a deployment
    */
-  record Step(NodeFile file, String waitsFor) {}
+  record FoundingStep(NodeFile file, String waitsFor) {}
 
   /**
    * Takes a step with what the nodes of the list say.
@@ -48,7 +48,7 @@ final class Founding {
    *     is missing
    * @throws IOException if the nodes contradict each other, so that only a person can decide
    */
-  Step step(NodeFile own, Map<String, NodeWord> words) throws IOException {
+  FoundingStep step(NodeFile own, Map<String, NodeWord> words) throws IOException {
     Set<UUID> deployments = new HashSet<>();
     Optional<NodeWord> ours = Optional.empty();
     Set<UUID> aware = new HashSet<>();
@@ -75,7 +75,8 @@ final class Founding {
         }
       }
       return word.replaced().contains(id) && !unaware.isEmpty()
-          ? new Step(own, "waiting until this node is known to " + String.join(", ", unaware))
+          ? new FoundingStep(
+              own, "waiting until this node is known to " + String.join(", ", unaware))
           : member(own.memberOf(word.deploymentId(), word.nodes(), word.replaced()));
     }
     if (!deployments.isEmpty() && growth.word().hasClusters()) {
@@ -86,7 +87,7 @@ final class Founding {
               + " directory");
     }
     if (!deployments.isEmpty()) {
-      return new Step(
+      return new FoundingStep(
           own,
           "the deployment does not know this node, whose data directory is new. If it is to take"
               + " the place of a lost node N: ./ottla node replace N");
@@ -94,7 +95,7 @@ final class Founding {
     return found(own, words);
   }
 
-  private Step found(NodeFile own, Map<String, NodeWord> words) throws IOException {
+  private FoundingStep found(NodeFile own, Map<String, NodeWord> words) throws IOException {
     List<String> withClusters = addresses(words, word -> word.growth().hasClusters());
     if (withClusters.size() > 1) {
       throw new IOException(
@@ -105,7 +106,7 @@ final class Founding {
     List<String> missing = new ArrayList<>(config.join());
     missing.removeAll(words.keySet());
     if (!missing.isEmpty()) {
-      return new Step(
+      return new FoundingStep(
           own, "waiting for " + String.join(", ", missing) + ": all nodes found a deployment");
     }
     List<UUID> nodes = new ArrayList<>();
@@ -125,11 +126,12 @@ final class Founding {
       return foundWithClusters(own, nodes, words);
     }
     if (!withClusters.isEmpty()) {
-      return new Step(own, "waiting for " + withClusters.getFirst() + " to found the deployment");
+      return new FoundingStep(
+          own, "waiting for " + withClusters.getFirst() + " to found the deployment");
     }
     List<String> withCopies = addresses(words, word -> word.growth().hasCopy());
     if (!withCopies.isEmpty()) {
-      return new Step(
+      return new FoundingStep(
           own,
           "%s copied clusters of a server that is not there: start that with its data directory, or"
                   .formatted(String.join(" and ", withCopies))
@@ -137,12 +139,13 @@ final class Founding {
     }
     return nodes.indexOf(own.uuid()) == 0
         ? member(own.memberOf(UUID.randomUUID(), nodes, List.of()))
-        : new Step(own, "waiting for " + config.join().getFirst() + " to found the deployment");
+        : new FoundingStep(
+            own, "waiting for " + config.join().getFirst() + " to found the deployment");
   }
 
   /** Founds the deployment once each other node has its brokers. From then on, the copies count. */
-  private Step foundWithClusters(NodeFile own, List<UUID> nodes, Map<String, NodeWord> words)
-      throws IOException {
+  private FoundingStep foundWithClusters(
+      NodeFile own, List<UUID> nodes, Map<String, NodeWord> words) throws IOException {
     UUID deployment = growth.word().founds();
     List<String> copying = new ArrayList<>();
     for (int id = 1; id <= nodes.size(); id++) {
@@ -155,7 +158,8 @@ final class Founding {
     }
     return copying.isEmpty()
         ? member(own.memberOf(deployment, nodes, List.of()))
-        : new Step(own, "waiting until the others have copied: " + String.join(", ", copying));
+        : new FoundingStep(
+            own, "waiting until the others have copied: " + String.join(", ", copying));
   }
 
   private static List<String> addresses(Map<String, NodeWord> words, Predicate<NodeWord> which) {
@@ -166,9 +170,9 @@ final class Founding {
         .toList();
   }
 
-  private Step member(NodeFile file) throws IOException {
+  private FoundingStep member(NodeFile file) throws IOException {
     files.write(file);
-    return new Step(file, "");
+    return new FoundingStep(file, "");
   }
 
   private static String describe(Map<String, NodeWord> words) {

@@ -1,11 +1,11 @@
 package io.ottla.broker.node;
 
+import io.ottla.peer.CallRefusedException;
 import io.ottla.peer.Frame;
 import io.ottla.peer.PeerClient;
 import io.ottla.peer.PeerConnection;
 import io.ottla.peer.PeerService;
 import io.ottla.peer.PeerTls;
-import io.ottla.peer.RefusedException;
 import io.ottla.replication.group.ReplicationGroup;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
@@ -27,7 +27,7 @@ final class NodeCalls implements PeerService {
 
   private final NodeWatch watch;
   private final Optional<PeerTls> tls;
-  private final Map<Integer, Answerer> answerers = new ConcurrentHashMap<>();
+  private final Map<Integer, CallHandler> answerers = new ConcurrentHashMap<>();
   private final Map<Integer, PeerClient> readers = new ConcurrentHashMap<>();
 
   /**
@@ -41,7 +41,7 @@ final class NodeCalls implements PeerService {
   }
 
   /** The kinds of calls. Their numbers are those of the frames. */
-  enum Call {
+  enum NodeCall {
     /**
      * Asks a node who it is, and names the address of the caller; the answer is a {@link NodeWord}.
      */
@@ -61,7 +61,7 @@ final class NodeCalls implements PeerService {
 
     private final int kind;
 
-    Call(int kind) {
+    NodeCall(int kind) {
       this.kind = kind;
     }
 
@@ -72,7 +72,7 @@ final class NodeCalls implements PeerService {
 
   /** Answers one kind of calls. */
   @FunctionalInterface
-  interface Answerer {
+  interface CallHandler {
     Record answer(ByteBuffer request) throws IOException;
   }
 
@@ -81,7 +81,8 @@ final class NodeCalls implements PeerService {
    *
    * @throws IOException if the node does not answer, and at once if it has not been heard lately
    */
-  <T extends Record> T ask(int node, Call call, Record request, Class<T> type) throws IOException {
+  <T extends Record> T ask(int node, NodeCall call, Record request, Class<T> type)
+      throws IOException {
     requireHeard(node);
     try (PeerConnection connection = watch.open(node, NAME)) {
       Frame answer = connection.call(call.frame(NodeJson.write(request)), CALL_LIMIT);
@@ -95,7 +96,7 @@ final class NodeCalls implements PeerService {
    *
    * @throws IOException as {@link #ask} does
    */
-  <T extends Record> T read(int node, Call call, Record request, Class<T> type, Duration limit)
+  <T extends Record> T read(int node, NodeCall call, Record request, Class<T> type, Duration limit)
       throws IOException {
     requireHeard(node);
     PeerClient client =
@@ -104,7 +105,7 @@ final class NodeCalls implements PeerService {
     Frame answer;
     try {
       answer = client.call(call.frame(body), limit);
-    } catch (RefusedException | SocketTimeoutException e) {
+    } catch (CallRefusedException | SocketTimeoutException e) {
       throw e;
     } catch (IOException e) {
       answer = client.call(call.frame(body), limit);
@@ -124,7 +125,7 @@ final class NodeCalls implements PeerService {
   }
 
   /** Answers calls of this kind from now on. */
-  void answer(Call call, Answerer answerer) {
+  void answer(NodeCall call, CallHandler answerer) {
     answerers.put(call.kind, answerer);
   }
 
@@ -136,7 +137,7 @@ final class NodeCalls implements PeerService {
   @Override
   public Answers connected() {
     return request -> {
-      Answerer answerer = answerers.get(request.kind());
+      CallHandler answerer = answerers.get(request.kind());
       if (answerer == null) {
         throw new IOException("this node does not answer such calls now");
       }

@@ -59,7 +59,7 @@ final class NodeWatch implements AutoCloseable {
   private final List<String> given;
   private final Optional<PeerTls> tls;
   private final Set<String> asked = ConcurrentHashMap.newKeySet();
-  private final Map<String, Heard> heard = new ConcurrentHashMap<>();
+  private final Map<String, LastWord> heard = new ConcurrentHashMap<>();
 
   /** Why the last question failed, by given address. */
   private final Map<String, String> failures = new ConcurrentSkipListMap<>();
@@ -70,7 +70,7 @@ final class NodeWatch implements AutoCloseable {
   private volatile boolean closed;
 
   /** A node's last answer. */
-  private record Heard(String address, NodeWord word, long atNanos, long tookNanos) {
+  private record LastWord(String address, NodeWord word, long atNanos, long tookNanos) {
     /** The time of the node's clock now, in milliseconds since 1970. */
     long clockMs(long nowNanos) {
       return word.nowMs() + TimeUnit.NANOSECONDS.toMillis(nowNanos - atNanos);
@@ -140,10 +140,11 @@ final class NodeWatch implements AutoCloseable {
       while (!closed && (isGiven || System.nanoTime() - answeredNanos < FORGET_NANOS)) {
         try {
           long askedNanos = System.nanoTime();
-          var answer = client.call(NodeCalls.Call.WHO.frame(own), CALL_LIMIT);
+          var answer = client.call(NodeCalls.NodeCall.WHO.frame(own), CALL_LIMIT);
           NodeWord word = NodeJson.readWord(answer.body());
           answeredNanos = System.nanoTime();
-          heard.put(address, new Heard(address, word, answeredNanos, answeredNanos - askedNanos));
+          heard.put(
+              address, new LastWord(address, word, answeredNanos, answeredNanos - askedNanos));
           failures.remove(address);
           hasComplained = false;
           if (news.availablePermits() == 0) {
@@ -177,7 +178,7 @@ final class NodeWatch implements AutoCloseable {
     Map<String, NodeWord> words = new HashMap<>();
     Set<UUID> deployments = new HashSet<>();
     for (String address : given) {
-      Heard last = heard.get(address);
+      LastWord last = heard.get(address);
       if (last != null && last.isRecent()) {
         words.put(address, last.word());
         if (last.word().isMember()) {
@@ -186,7 +187,7 @@ final class NodeWatch implements AutoCloseable {
       }
     }
     heard.values().stream()
-        .filter(Heard::isRecent)
+        .filter(LastWord::isRecent)
         .filter(each -> deployments.contains(each.word().deploymentId()))
         .forEach(each -> words.put(each.address(), each.word()));
     return words;
@@ -203,45 +204,48 @@ final class NodeWatch implements AutoCloseable {
 
   /** Returns the addresses at which somebody has answered within the last two seconds. */
   List<String> answering() {
-    return heard.values().stream().filter(Heard::isRecent).map(Heard::address).toList();
+    return heard.values().stream().filter(LastWord::isRecent).map(LastWord::address).toList();
   }
 
   /** Returns what was said at each address within the last two seconds. */
   List<NodeWord> recent() {
-    return heard.values().stream().filter(Heard::isRecent).map(Heard::word).toList();
+    return heard.values().stream().filter(LastWord::isRecent).map(LastWord::word).toList();
   }
 
   /** Returns what each node has said within the last two seconds, once for each node. */
   Collection<NodeWord> all() {
     Map<UUID, NodeWord> words = new HashMap<>();
     heard.values().stream()
-        .filter(Heard::isRecent)
-        .sorted(Comparator.comparingLong(Heard::atNanos))
+        .filter(LastWord::isRecent)
+        .sorted(Comparator.comparingLong(LastWord::atNanos))
         .forEach(each -> words.put(each.word().uuid(), each.word()));
     return words.values();
   }
 
   /** Returns what the node with this place has said within the last two seconds. */
   Optional<NodeWord> member(int id) {
-    return lastOf(id).filter(Heard::isRecent).map(Heard::word).filter(word -> word.id() == id);
+    return lastOf(id)
+        .filter(LastWord::isRecent)
+        .map(LastWord::word)
+        .filter(word -> word.id() == id);
   }
 
   /**
    * Returns the last answer of the node that has this place now, however long ago it was. An older
    * copy of the node does not have its place.
    */
-  private Optional<Heard> lastOf(int id) {
+  private Optional<LastWord> lastOf(int id) {
     return lastOf(id, isTrusted);
   }
 
-  private Optional<Heard> lastOf(int id, Predicate<NodeStarts> counts) {
+  private Optional<LastWord> lastOf(int id, Predicate<NodeStarts> counts) {
     List<UUID> now = members;
     return id < 1 || id > now.size()
         ? Optional.empty()
         : heard.values().stream()
             .filter(each -> each.word().uuid().equals(now.get(id - 1)))
             .filter(each -> counts.test(each.word().starts()))
-            .max(Comparator.comparingLong(Heard::atNanos));
+            .max(Comparator.comparingLong(LastWord::atNanos));
   }
 
   /**
@@ -268,7 +272,7 @@ final class NodeWatch implements AutoCloseable {
     for (int id = 1; id <= members.size(); id++) {
       int node = id;
       lastOf(id)
-          .filter(Heard::isRecent)
+          .filter(LastWord::isRecent)
           .ifPresent(last -> clocksMs.put(node, last.clockMs(nowNanos)));
     }
     return clocksMs;
@@ -286,7 +290,7 @@ final class NodeWatch implements AutoCloseable {
    */
   InetSocketAddress addressOf(int id) {
     return NodeConfig.address(
-        lastOf(id).map(Heard::address).orElseGet(() -> given.get((id - 1) % given.size())));
+        lastOf(id).map(LastWord::address).orElseGet(() -> given.get((id - 1) % given.size())));
   }
 
   @Override

@@ -110,13 +110,14 @@ public final class Nodes implements AutoCloseable {
                 new InetSocketAddress(own.getHostString(), own.getPort()), config.tls()));
     try {
       nodes.markStart();
-      nodes.calls.answer(NodeCalls.Call.WHO, nodes::word);
-      nodes.calls.answer(NodeCalls.Call.SUBMIT, nodes::submitForAnother);
+      nodes.calls.answer(NodeCalls.NodeCall.WHO, nodes::word);
+      nodes.calls.answer(NodeCalls.NodeCall.SUBMIT, nodes::submitForAnother);
       nodes.server.serve(NodeCalls.NAME, nodes.calls);
       nodes.growth = growth;
       nodes.watch.start();
       if (growth.isPresent()) {
-        Admission admission = new Admission(config, files, growth.get(), nodes.watch, nodes.server);
+        NodeAdmission admission =
+            new NodeAdmission(config, files, growth.get(), nodes.watch, nodes.server);
         nodes.take(admission.await(nodes.file, stopping, waitsFor));
         nodes.growth = Optional.empty();
       }
@@ -303,16 +304,16 @@ public final class Nodes implements AutoCloseable {
    *
    * @param url where clients reach it; empty while it does not answer
    */
-  public record State(int id, String url, boolean isUp, boolean isLeading) {}
+  public record NodeState(int id, String url, boolean isUp, boolean isLeading) {}
 
   /** Returns the state of each node. */
-  public List<State> states() {
+  public List<NodeState> states() {
     OptionalInt leading = leadingNode();
-    List<State> states = new ArrayList<>();
+    List<NodeState> states = new ArrayList<>();
     for (int id : ids()) {
       Optional<NodeWord> word = watch.member(id);
       states.add(
-          new State(
+          new NodeState(
               id,
               word.map(NodeWord::url).orElse(""),
               word.isPresent(),
@@ -387,7 +388,7 @@ public final class Nodes implements AutoCloseable {
   public void replace(int node) throws IOException, InterruptedException {
     List<NodeWord> waiting = watch.all().stream().filter(word -> !word.isMember()).toList();
     if (waiting.size() != 1) {
-      throw new RefusedException(
+      throw new CommandRefusedException(
           "one new node must wait to take the place of node %d, and %d do: start it with --peer and"
                   .formatted(node, waiting.size())
               + " --join, and an empty data directory");
@@ -478,7 +479,7 @@ public final class Nodes implements AutoCloseable {
    * Replaces the content of the file of tokens on all nodes. Then this node's view has it.
    *
    * @param before the content that this node knew
-   * @throws RefusedException if another node has changed them meanwhile
+   * @throws CommandRefusedException if another node has changed them meanwhile
    */
   public void shareTokens(String before, String after) throws IOException, InterruptedException {
     submit(DeploymentCommand.tokens(before, after));
@@ -501,10 +502,10 @@ public final class Nodes implements AutoCloseable {
   }
 
   /** Signals that the nodes have refused a command. */
-  public static final class RefusedException extends IOException {
+  public static final class CommandRefusedException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    RefusedException(String reason) {
+    CommandRefusedException(String reason) {
       super(reason);
     }
   }

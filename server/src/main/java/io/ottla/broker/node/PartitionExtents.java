@@ -14,7 +14,7 @@ public interface PartitionExtents {
    *
    * @param directory the partition's directory, relative to the broker's
    */
-  record Held(
+  record ReplicaExtent(
       UUID topicId,
       int partition,
       long startOffset,
@@ -22,8 +22,8 @@ public interface PartitionExtents {
       long sizeBytes,
       String directory) {
     /** Returns what the log of a partition holds. */
-    public static Held of(UUID topicId, int partition, Extent extent) {
-      return new Held(
+    public static ReplicaExtent of(UUID topicId, int partition, Extent extent) {
+      return new ReplicaExtent(
           topicId,
           partition,
           extent.startOffset(),
@@ -43,5 +43,5 @@ public interface PartitionExtents {
    *
    * @param topicId the topic that is asked for; empty for all
    */
-  List<Held> held(UUID clusterId, Optional<UUID> topicId);
+  List<ReplicaExtent> held(UUID clusterId, Optional<UUID> topicId);
 }

@@ -1,6 +1,6 @@
 package io.ottla.broker.node;
 
-import io.ottla.broker.node.PartitionExtents.Held;
+import io.ottla.broker.node.PartitionExtents.ReplicaExtent;
 import io.ottla.broker.store.SegmentSource;
 import io.ottla.broker.store.SegmentSource.Layout;
 import io.ottla.log.segment.BatchPlace;
@@ -33,23 +33,23 @@ public final class RemoteBrokers {
     this.calls = calls;
   }
 
-  private record ControlRequest(UUID clusterId, BrokerControl.Action action) {}
+  private record ControlRequest(UUID clusterId, BrokerControl.BrokerAction action) {}
 
   private record ControlReply(String refusal) {}
 
   private record ExtentsRequest(UUID clusterId, Optional<UUID> topicId) {}
 
-  private record ExtentsReply(List<Held> held) {}
+  private record ExtentsReply(List<ReplicaExtent> held) {}
 
-  private record Partition(UUID clusterId, int group, UUID topicId, int number) {}
+  private record RemotePartition(UUID clusterId, int group, UUID topicId, int number) {}
 
-  private record BatchRequest(Partition partition, BatchPlace place) {}
+  private record BatchRequest(RemotePartition partition, BatchPlace place) {}
 
   private record BatchReply(Optional<ByteBuffer> batch) {}
 
   private record LayoutReply(Optional<Layout> layout) {}
 
-  private record DigestRequest(Partition partition, SegmentSummary upTo) {}
+  private record DigestRequest(RemotePartition partition, SegmentSummary upTo) {}
 
   private record DigestReply(Optional<SegmentDigest> digest) {}
 
@@ -64,13 +64,13 @@ public final class RemoteBrokers {
   public void serve(BrokerControl control, PartitionExtents extents, OwnReplicas replicas) {
     serveSegments(replicas);
     calls.answer(
-        NodeCalls.Call.CONTROL,
+        NodeCalls.NodeCall.CONTROL,
         request -> {
           ControlRequest wanted = NodeJson.read(request, ControlRequest.class);
           return new ControlReply(control.control(wanted.clusterId(), wanted.action()));
         });
     calls.answer(
-        NodeCalls.Call.EXTENTS,
+        NodeCalls.NodeCall.EXTENTS,
         request -> {
           ExtentsRequest wanted = NodeJson.read(request, ExtentsRequest.class);
           return new ExtentsReply(extents.held(wanted.clusterId(), wanted.topicId()));
@@ -79,30 +79,31 @@ public final class RemoteBrokers {
 
   private void serveSegments(OwnReplicas replicas) {
     calls.answer(
-        NodeCalls.Call.BATCH,
+        NodeCalls.NodeCall.BATCH,
         request -> {
           BatchRequest wanted = NodeJson.read(request, BatchRequest.class);
-          Partition of = wanted.partition();
+          RemotePartition of = wanted.partition();
           return new BatchReply(
               own(replicas, of).batchAt(of.topicId(), of.number(), wanted.place()));
         });
     calls.answer(
-        NodeCalls.Call.LAYOUT,
+        NodeCalls.NodeCall.LAYOUT,
         request -> {
-          Partition of = NodeJson.read(request, Partition.class);
+          RemotePartition of = NodeJson.read(request, RemotePartition.class);
           return new LayoutReply(own(replicas, of).layout(of.topicId(), of.number()));
         });
     calls.answer(
-        NodeCalls.Call.DIGEST,
+        NodeCalls.NodeCall.DIGEST,
         request -> {
           DigestRequest wanted = NodeJson.read(request, DigestRequest.class);
-          Partition of = wanted.partition();
+          RemotePartition of = wanted.partition();
           return new DigestReply(
               own(replicas, of).digest(of.topicId(), of.number(), wanted.upTo()));
         });
   }
 
-  private static SegmentSource own(OwnReplicas replicas, Partition partition) throws IOException {
+  private static SegmentSource own(OwnReplicas replicas, RemotePartition partition)
+      throws IOException {
     return replicas
         .find(partition.clusterId(), partition.group())
         .orElseThrow(() -> new IOException("the replica does not run"));
@@ -113,12 +114,12 @@ public final class RemoteBrokers {
    *
    * @return why it could not be done; empty if it is done
    */
-  public String control(int node, UUID clusterId, BrokerControl.Action action) {
+  public String control(int node, UUID clusterId, BrokerControl.BrokerAction action) {
     try {
       return calls
           .ask(
               node,
-              NodeCalls.Call.CONTROL,
+              NodeCalls.NodeCall.CONTROL,
               new ControlRequest(clusterId, action),
               ControlReply.class)
           .refusal();
@@ -133,38 +134,40 @@ public final class RemoteBrokers {
       @Override
       public Optional<ByteBuffer> batchAt(UUID topicId, int partition, BatchPlace place)
           throws IOException {
-        var request = new BatchRequest(new Partition(clusterId, group, topicId, partition), place);
+        var request =
+            new BatchRequest(new RemotePartition(clusterId, group, topicId, partition), place);
         return calls
-            .read(node, NodeCalls.Call.BATCH, request, BatchReply.class, READ_LIMIT)
+            .read(node, NodeCalls.NodeCall.BATCH, request, BatchReply.class, READ_LIMIT)
             .batch();
       }
 
       @Override
       public Optional<Layout> layout(UUID topicId, int partition) throws IOException {
-        var request = new Partition(clusterId, group, topicId, partition);
+        var request = new RemotePartition(clusterId, group, topicId, partition);
         return calls
-            .read(node, NodeCalls.Call.LAYOUT, request, LayoutReply.class, READ_LIMIT)
+            .read(node, NodeCalls.NodeCall.LAYOUT, request, LayoutReply.class, READ_LIMIT)
             .layout();
       }
 
       @Override
       public Optional<SegmentDigest> digest(UUID topicId, int partition, SegmentSummary upTo)
           throws IOException {
-        var request = new DigestRequest(new Partition(clusterId, group, topicId, partition), upTo);
+        var request =
+            new DigestRequest(new RemotePartition(clusterId, group, topicId, partition), upTo);
         return calls
-            .read(node, NodeCalls.Call.DIGEST, request, DigestReply.class, DIGEST_LIMIT)
+            .read(node, NodeCalls.NodeCall.DIGEST, request, DigestReply.class, DIGEST_LIMIT)
             .digest();
       }
     };
   }
 
   /** Returns what the broker of another node holds; nothing if the node does not answer. */
-  public List<Held> extents(int node, UUID clusterId, Optional<UUID> topicId) {
+  public List<ReplicaExtent> extents(int node, UUID clusterId, Optional<UUID> topicId) {
     try {
       return calls
           .ask(
               node,
-              NodeCalls.Call.EXTENTS,
+              NodeCalls.NodeCall.EXTENTS,
               new ExtentsRequest(clusterId, topicId),
               ExtentsReply.class)
           .held();

@@ -17,7 +17,7 @@ record Submission(DeploymentCommand command, Duration limit) {
    * Submits the command, and returns its result.
    *
    * @param own the number of this node
-   * @throws Nodes.RefusedException if the nodes have refused it
+   * @throws Nodes.CommandRefusedException if the nodes have refused it
    * @throws IOException if it was not submitted, as far as is known; the message says why
    */
   Result run(DeploymentGroup group, NodeCalls calls, int own)
@@ -31,13 +31,13 @@ record Submission(DeploymentCommand command, Duration limit) {
           Result result =
               leading.getAsInt() == own
                   ? group.submit(command, limit)
-                  : calls.ask(leading.getAsInt(), NodeCalls.Call.SUBMIT, command, Result.class);
+                  : calls.ask(leading.getAsInt(), NodeCalls.NodeCall.SUBMIT, command, Result.class);
           if (result.refusal().isEmpty()) {
             return result;
           }
-          throw new Nodes.RefusedException(result.refusal());
+          throw new Nodes.CommandRefusedException(result.refusal());
         }
-      } catch (Nodes.RefusedException e) {
+      } catch (Nodes.CommandRefusedException e) {
         throw e;
       } catch (IOException e) {
         reason = e.getMessage();

@@ -3,7 +3,7 @@ package io.ottla.broker.node;
 import io.ottla.broker.identity.NodeFile;
 import io.ottla.broker.identity.NodeFiles;
 import io.ottla.broker.identity.NodeStarts;
-import io.ottla.broker.identity.NodeStarts.Mark;
+import io.ottla.broker.identity.NodeStarts.StartMark;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -64,7 +64,7 @@ final class Witness {
         heard.stream()
             .filter(word -> word.deploymentId().equals(own.deploymentId()))
             .filter(word -> own.nodes().contains(word.uuid()))
-            .sorted(Comparator.comparing((NodeWord word) -> word.starts().now(), Mark.ORDER))
+            .sorted(Comparator.comparing((NodeWord word) -> word.starts().now(), StartMark.ORDER))
             .toList()
             .reversed();
     remember(words, nowNanos);
@@ -98,7 +98,7 @@ final class Witness {
     NodeStarts next = own;
     for (NodeWord word : words) {
       if (own.trusts(word.starts())) {
-        for (Mark mark : word.starts().seen()) {
+        for (StartMark mark : word.starts().seen()) {
           next = next.seeing(mark);
         }
       }

@@ -151,11 +151,11 @@ public final class ActivityRecorder implements AutoCloseable {
     return directory.clusters().stream().anyMatch(one -> one.view().topic(topic).isPresent());
   }
 
-  private static Flow ofPublished(TopicTraffic.Counts counts) {
+  private static Flow ofPublished(TopicTraffic.TrafficCounts counts) {
     return new Flow(counts.events(), counts.bytes(), 0, 0);
   }
 
-  private static Flow ofRead(TopicTraffic.Counts counts) {
+  private static Flow ofRead(TopicTraffic.TrafficCounts counts) {
     return new Flow(0, 0, counts.events(), counts.bytes());
   }
 

@@ -68,7 +68,7 @@ public record ClusterNumbers(
       int broker,
       BrokerState state,
       Path dataDirectory,
-      Optional<SpaceWatch.Reading> space,
+      Optional<SpaceWatch.MeasuredSpace> space,
       long rebuilds,
       int rebuilding) {}
 

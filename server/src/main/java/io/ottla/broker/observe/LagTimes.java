@@ -37,9 +37,9 @@ public final class LagTimes implements AutoCloseable {
   private final TopicDirectory directory;
   private final Semaphore missed = new Semaphore(0);
   private final CountDownLatch closed = new CountDownLatch(1);
-  private volatile Map<Reader, Long> lagsMs = Map.of();
+  private volatile Map<LagKey, Long> lagsMs = Map.of();
 
-  private record Reader(UUID cluster, String group, String topic) {}
+  private record LagKey(UUID cluster, String group, String topic) {}
 
   private LagTimes(TopicDirectory directory) {
     this.directory = directory;
@@ -54,7 +54,7 @@ public final class LagTimes implements AutoCloseable {
 
   /** Returns the lag as it was last measured; empty if it was not, or could not be. */
   OptionalLong lagMs(ServingCluster cluster, String group, String topic) {
-    Long known = lagsMs.get(new Reader(cluster.id(), group, topic));
+    Long known = lagsMs.get(new LagKey(cluster.id(), group, topic));
     if (known == null) {
       missed.release();
       return OptionalLong.empty();
@@ -66,7 +66,7 @@ public final class LagTimes implements AutoCloseable {
     var _ = missed.tryAcquire(INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
     missed.drainPermits();
     long startNanos = System.nanoTime();
-    Map<Reader, Long> measured = new HashMap<>();
+    Map<LagKey, Long> measured = new HashMap<>();
     for (ServingCluster cluster : directory.clusters()) {
       for (Group group : NamedGroups.of(cluster)) {
         if (closed.getCount() == 0) {
@@ -80,13 +80,13 @@ public final class LagTimes implements AutoCloseable {
     return !closed.await(Math.min(restNanos, LONGEST_REST.toNanos()), TimeUnit.NANOSECONDS);
   }
 
-  private static void measure(ServingCluster cluster, Group group, Map<Reader, Long> measured) {
+  private static void measure(ServingCluster cluster, Group group, Map<LagKey, Long> measured) {
     Map<TopicPartition, OptionalLong> partitions = new HashMap<>();
     DescribeOffsets.known(group).forEach(one -> partitions.put(one, OptionalLong.empty()));
     if (DescribeOffsets.progress(cluster, new GroupPositions(group, partitions), Permit.UNLIMITED)
         instanceof Answer.Ok<OffsetsResult>(OffsetsResult progress)) {
       for (PartitionProgress one : progress.partitions()) {
-        Reader reader = new Reader(cluster.id(), group.name(), one.topic());
+        LagKey reader = new LagKey(cluster.id(), group.name(), one.topic());
         one.lagMs().ifPresent(lagMs -> measured.merge(reader, lagMs, Math::max));
       }
     }

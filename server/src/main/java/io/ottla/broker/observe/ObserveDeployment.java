@@ -131,7 +131,7 @@ public final class ObserveDeployment {
         broker.id(),
         broker.state(),
         dataDirectory(cluster, broker),
-        Optional.of(space.of(broker.id())).filter(SpaceWatch.Reading::isKnown),
+        Optional.of(space.of(broker.id())).filter(SpaceWatch.MeasuredSpace::isKnown),
         broker.raft().map(RaftBroker::rebuildsBegun).orElse(0L),
         broker.raft().map(RaftBroker::rebuildsUnderWay).orElse(0));
   }

@@ -5,7 +5,7 @@ import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.coordinate.ConsumerLookup;
 import io.ottla.broker.coordinate.ConsumerLookup.FoundConsumer;
 import io.ottla.broker.coordinate.CoordinatorRunner;
-import io.ottla.broker.coordinate.CoordinatorRunner.Granted;
+import io.ottla.broker.coordinate.CoordinatorRunner.GrantedValue;
 import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.coordinate.GroupRefusals;
 import io.ottla.broker.coordinate.LeaderWait;
@@ -191,7 +191,7 @@ public final class CommitOffsets {
   }
 
   private static Answer<CommitResult> result(
-      FoundConsumer found, Granted<GroupReply.Committed> granted) {
+      FoundConsumer found, GrantedValue<GroupReply.Committed> granted) {
     return Answer.ok(
         new CommitResult(
             OptionalLong.of(found.consumer().id()),

@@ -1,6 +1,6 @@
 package io.ottla.broker.offset;
 
-import io.ottla.broker.fetch.StartFrom;
+import io.ottla.groups.state.StartFrom;
 import java.util.List;
 import java.util.Optional;
 

@@ -9,10 +9,9 @@ import io.ottla.broker.coordinate.CoordinatorRunner;
 import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.coordinate.GroupRefusals;
 import io.ottla.broker.coordinate.LeaderWait;
-import io.ottla.broker.fetch.StartFrom;
 import io.ottla.broker.fetch.StartOffsets;
 import io.ottla.broker.offset.CommitRequest.PartitionOffset;
-import io.ottla.broker.offset.SeekResult.Position;
+import io.ottla.broker.offset.SeekResult.SoughtOffset;
 import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.broker.store.PartitionReader;
 import io.ottla.groups.GroupReply.MemberName;
@@ -22,6 +21,7 @@ import io.ottla.groups.GroupRequest.Target;
 import io.ottla.groups.state.GroupView;
 import io.ottla.groups.state.Member;
 import io.ottla.groups.state.Ownership;
+import io.ottla.groups.state.StartFrom;
 import io.ottla.groups.state.TopicPartition;
 import java.util.Comparator;
 import java.util.List;
@@ -113,15 +113,15 @@ public final class SeekConsumer {
             });
   }
 
-  private static List<Position> positions(SortedMap<TopicPartition, Target> targets) {
+  private static List<SoughtOffset> positions(SortedMap<TopicPartition, Target> targets) {
     return targets.entrySet().stream()
         .map(
             entry ->
-                new Position(
+                new SoughtOffset(
                     entry.getValue().topic(),
                     entry.getKey().partition(),
                     entry.getValue().offset()))
-        .sorted(Comparator.comparing(Position::topic).thenComparingInt(Position::partition))
+        .sorted(Comparator.comparing(SoughtOffset::topic).thenComparingInt(SoughtOffset::partition))
         .toList();
   }
 }

@@ -1,7 +1,7 @@
 package io.ottla.broker.offset;
 
-import io.ottla.broker.fetch.StartFrom;
 import io.ottla.broker.offset.CommitRequest.PartitionOffset;
+import io.ottla.groups.state.StartFrom;
 import java.util.List;
 
 /** The place at which a consumer continues. */

@@ -5,7 +5,7 @@ import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.coordinate.ConsumerLookup.FoundConsumer;
 import io.ottla.broker.coordinate.CoordinatorRunner;
-import io.ottla.broker.coordinate.CoordinatorRunner.Granted;
+import io.ottla.broker.coordinate.CoordinatorRunner.GrantedValue;
 import io.ottla.broker.coordinate.Deleted;
 import io.ottla.broker.coordinate.LeaderWait;
 import io.ottla.broker.fetch.StartOffsets;
@@ -49,7 +49,7 @@ public final class MemberPoll implements AutoCloseable {
 
   private final FoundConsumer found;
   private final CoordinatorRunner runner;
-  private final Granted<PollPlan> granted;
+  private final GrantedValue<PollPlan> granted;
   private final BatchReader batches;
   private final ReadLimits limits;
   private final Map<UUID, String> topics = new HashMap<>();
@@ -67,7 +67,7 @@ public final class MemberPoll implements AutoCloseable {
   private MemberPoll(
       FoundConsumer found,
       CoordinatorRunner runner,
-      Granted<PollPlan> granted,
+      GrantedValue<PollPlan> granted,
       BatchReader batches,
       ReadLimits limits) {
     this.found = found;
@@ -105,8 +105,8 @@ public final class MemberPoll implements AutoCloseable {
   }
 
   /** Refuses a poll that would read a topic which the caller may not read. */
-  private static Answer<Granted<PollPlan>> permitted(
-      FoundConsumer found, Granted<PollPlan> granted) {
+  private static Answer<GrantedValue<PollPlan>> permitted(
+      FoundConsumer found, GrantedValue<PollPlan> granted) {
     if (found.permit().isUnlimited()) {
       return Answer.ok(granted);
     }
@@ -115,7 +115,7 @@ public final class MemberPoll implements AutoCloseable {
         .distinct()
         .flatMap(topic -> refusal(found, topic).stream())
         .findAny()
-        .<Answer<Granted<PollPlan>>>map(Answer::refused)
+        .<Answer<GrantedValue<PollPlan>>>map(Answer::refused)
         .orElseGet(() -> Answer.ok(granted));
   }
 
@@ -129,13 +129,13 @@ public final class MemberPoll implements AutoCloseable {
    * that starts at its end or at a time also gets a commit there. If the coordinator changes on the
    * way, the poll begins again with the next one.
    */
-  public static Answer<Granted<PollPlan>> plan(
+  public static Answer<GrantedValue<PollPlan>> plan(
       FoundConsumer found, CoordinatorRunner runner, GroupRequest.Poll request) {
     return LeaderWait.acrossCoordinators(
         found.cluster(), () -> planOnce(found, runner, request), () -> true);
   }
 
-  private static Answer<Granted<PollPlan>> planOnce(
+  private static Answer<GrantedValue<PollPlan>> planOnce(
       FoundConsumer found, CoordinatorRunner runner, GroupRequest.Poll request) {
     return runner
         .decide(s -> s.coordinator().poll(request, s.topics(), s.bounds(), s.nowMs()))
@@ -148,7 +148,7 @@ public final class MemberPoll implements AutoCloseable {
   }
 
   /** Excludes partitions from this poll. The member's positions in them do not change. */
-  MemberPoll without(Set<PollResult.TopicPartition> paused) {
+  MemberPoll without(Set<PollResult.NamedPartition> paused) {
     if (!paused.isEmpty()) {
       PollPlan plan = granted.value();
       Map<TopicPartition, Long> read = new HashMap<>(plan.positions());
@@ -163,8 +163,8 @@ public final class MemberPoll implements AutoCloseable {
         found.cluster(), batches, positions, granted.value().leaderEpochs(), limits);
   }
 
-  private static Answer<Granted<PollPlan>> start(
-      ServingCluster cluster, CoordinatorRunner runner, Granted<PollPlan> granted) {
+  private static Answer<GrantedValue<PollPlan>> start(
+      ServingCluster cluster, CoordinatorRunner runner, GrantedValue<PollPlan> granted) {
     PollPlan plan = granted.value();
     return plan.starts().isEmpty()
         ? Answer.ok(granted)
@@ -179,7 +179,8 @@ public final class MemberPoll implements AutoCloseable {
                                 s -> s.coordinator().started(plan, offsets, s.bounds(), s.nowMs()))
                             .then(
                                 started ->
-                                    Answer.ok(new Granted<>(started, granted.coordination()))));
+                                    Answer.ok(
+                                        new GrantedValue<>(started, granted.coordination()))));
   }
 
   /**
@@ -353,13 +354,13 @@ public final class MemberPoll implements AutoCloseable {
    * @param delivered the member's state after the delivery
    * @param isFull says whether there may be more events at once
    */
-  public record Given(PollResult result, Delivered delivered, boolean isFull) {}
+  public record PollDelivery(PollResult result, Delivered delivered, boolean isFull) {}
 
   /**
    * Delivers the events that were read and moves the member's position behind them. Reading may
    * then continue.
    */
-  public Answer<Given> deliver() {
+  public Answer<PollDelivery> deliver() {
     if (abandoned) {
       disconnected(AS_LONG_AS_SESSION);
       return Answer.refused(RefusalCode.NOT_READY, "nobody waits for the answer");
@@ -377,7 +378,7 @@ public final class MemberPoll implements AutoCloseable {
         answer -> {
           pull = given.goingOn(limits, answer.accepted());
           return Answer.ok(
-              new Given(
+              new PollDelivery(
                   PollAnswers.result(found.consumer(), plan, given, answer),
                   answer,
                   given.isFull()));

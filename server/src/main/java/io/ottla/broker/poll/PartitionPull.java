@@ -43,7 +43,7 @@ final class PartitionPull {
 
   private final RecordCollector collector;
   private final Map<TopicPartition, List<RecordRun>> runs = new LinkedHashMap<>();
-  private final Map<TopicPartition, Gap> skipped = new LinkedHashMap<>();
+  private final Map<TopicPartition, RemovedOffsets> skipped = new LinkedHashMap<>();
   private Optional<Refusal> damage = Optional.empty();
 
   /**
@@ -87,7 +87,7 @@ final class PartitionPull {
    * The offsets {@code [fromOffset, toOffset)}, which were removed before they were read. If the
    * partition has lost its last events, {@code toOffset} is the lower one.
    */
-  record Gap(long fromOffset, long toOffset) {}
+  record RemovedOffsets(long fromOffset, long toOffset) {}
 
   /**
    * Returns the distance by which the order of the partitions is rotated. It differs from answer to
@@ -186,8 +186,8 @@ final class PartitionPull {
   private void skipTo(TopicPartition partition, long offset) {
     skipped.merge(
         partition,
-        new Gap(positions.get(partition), offset),
-        (old, now) -> new Gap(old.fromOffset(), now.toOffset()));
+        new RemovedOffsets(positions.get(partition), offset),
+        (old, now) -> new RemovedOffsets(old.fromOffset(), now.toOffset()));
     startOffsets.computeIfPresent(partition, (_, start) -> Math.min(start, offset));
     moveTo(partition, offset);
   }
@@ -216,7 +216,7 @@ final class PartitionPull {
     return runs;
   }
 
-  Map<TopicPartition, Gap> skipped() {
+  Map<TopicPartition, RemovedOffsets> skipped() {
     return skipped;
   }
 

@@ -53,20 +53,20 @@ public final class PollAnswers {
   }
 
   /** Returns an assigned partition, named by its topic. */
-  static PollResult.TopicPartition name(PollPlan plan, TopicPartition partition) {
+  static PollResult.NamedPartition name(PollPlan plan, TopicPartition partition) {
     Ownership ownership = plan.membership().assigned().get(partition);
-    return new PollResult.TopicPartition(ownership.topic(), partition.partition());
+    return new PollResult.NamedPartition(ownership.topic(), partition.partition());
   }
 
   /** Returns the partitions, named by their topics and sorted by topic and number. */
-  public static List<PollResult.TopicPartition> names(Map<TopicPartition, Ownership> owned) {
+  public static List<PollResult.NamedPartition> names(Map<TopicPartition, Ownership> owned) {
     return owned.entrySet().stream()
         .map(
             entry ->
-                new PollResult.TopicPartition(entry.getValue().topic(), entry.getKey().partition()))
+                new PollResult.NamedPartition(entry.getValue().topic(), entry.getKey().partition()))
         .sorted(
-            Comparator.comparing(PollResult.TopicPartition::topic)
-                .thenComparingInt(PollResult.TopicPartition::partition))
+            Comparator.comparing(PollResult.NamedPartition::topic)
+                .thenComparingInt(PollResult.NamedPartition::partition))
         .toList();
   }
 }

@@ -58,14 +58,14 @@ public final class PollEvents {
 
   /** Polls for a caller that never goes away. */
   public Answer<PollResult> poll(PollRequest request) {
-    return poll(request, Caller.PATIENT);
+    return poll(request, WaitingClient.PATIENT);
   }
 
   /**
    * Polls. A wait ends when the caller goes away. The consumer's position is then unchanged, and
    * its session time-out counts from that moment.
    */
-  public Answer<PollResult> poll(PollRequest request, Caller caller) {
+  public Answer<PollResult> poll(PollRequest request, WaitingClient caller) {
     return consumers.with(request, polling -> poll(polling, request, caller));
   }
 
@@ -73,9 +73,9 @@ public final class PollEvents {
    * Polls, and begins again if the coordinator goes before the delivery. A poll that has waited for
    * events is refused instead: a new beginning could supersede a newer poll of its consumer.
    */
-  private Answer<PollResult> poll(Polling polling, PollRequest request, Caller caller) {
+  private Answer<PollResult> poll(Polling polling, PollRequest request, WaitingClient caller) {
     AtomicBoolean hasWaited = new AtomicBoolean();
-    Caller noted =
+    WaitingClient noted =
         end -> {
           hasWaited.set(true);
           caller.whenGone(end);
@@ -84,7 +84,7 @@ public final class PollEvents {
         polling.found().cluster(), () -> pollOnce(polling, request, noted), () -> !hasWaited.get());
   }
 
-  private Answer<PollResult> pollOnce(Polling polling, PollRequest request, Caller caller) {
+  private Answer<PollResult> pollOnce(Polling polling, PollRequest request, WaitingClient caller) {
     long startNanos = System.nanoTime();
     CoordinatorRunner runner =
         coordinators.of(polling.found().cluster(), polling.found().consumer().group());
@@ -97,7 +97,7 @@ public final class PollEvents {
   }
 
   private Answer<PollResult> pull(
-      MemberPoll begun, Duration maxWait, Caller caller, long startNanos) {
+      MemberPoll begun, Duration maxWait, WaitingClient caller, long startNanos) {
     long waitedNanos = 0;
     try (MemberPoll poll = begun) {
       if (!poll.look() && !maxWait.isZero()) {

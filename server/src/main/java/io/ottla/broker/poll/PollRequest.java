@@ -1,7 +1,7 @@
 package io.ottla.broker.poll;
 
-import io.ottla.broker.fetch.StartFrom;
 import io.ottla.broker.read.ReadLimits;
+import io.ottla.groups.state.StartFrom;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -30,7 +30,7 @@ public record PollRequest(
     AutoCommit autoCommit,
     Duration sessionTimeout,
     ReadLimits limits,
-    Set<PollResult.TopicPartition> paused) {
+    Set<PollResult.NamedPartition> paused) {
 
   /**
    * The settings by which later polls commit delivered events.

@@ -17,18 +17,18 @@ public record PollResult(
     long consumerId,
     String group,
     int generation,
-    List<TopicPartition> assignment,
-    List<TopicPartition> revoking,
+    List<NamedPartition> assignment,
+    List<NamedPartition> revoking,
     List<PartitionRecords> records,
     String cursor,
     EventIds ids,
     List<Skipped> skipped) {
 
   /** A partition of a topic, by name. */
-  public record TopicPartition(String topic, int partition) {}
+  public record NamedPartition(String topic, int partition) {}
 
   /** Records of one partition, in order. */
-  public record PartitionRecords(TopicPartition partition, List<RecordRun> runs) {
+  public record PartitionRecords(NamedPartition partition, List<RecordRun> runs) {
     /** Returns the records of all runs in one list. */
     public List<StoredRecord> records() {
       return RecordRun.records(runs);
@@ -46,5 +46,5 @@ public record PollResult(
    * toOffset} is the lower one, the partition was recovered without its last events. Reading then
    * continues with the events that have their offsets now.
    */
-  public record Skipped(TopicPartition partition, long fromOffset, long toOffset) {}
+  public record Skipped(NamedPartition partition, long fromOffset, long toOffset) {}
 }

@@ -6,7 +6,6 @@ import io.ottla.broker.coordinate.ConsumerLookup;
 import io.ottla.broker.coordinate.ConsumerLookup.FoundConsumer;
 import io.ottla.broker.coordinate.ConsumerRegistration;
 import io.ottla.broker.coordinate.GroupCoordinators;
-import io.ottla.broker.fetch.StartOffsets;
 import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.groups.GroupRequest;
 import io.ottla.groups.cursor.Cursor;
@@ -123,7 +122,7 @@ public final class PollingConsumers {
                 topic ->
                     new Subscription(
                         topics,
-                        StartOffsets.toGroups(request.from()),
+                        request.from(),
                         request.sessionTimeout().toMillis(),
                         autoCommit.orElse(true)));
     return new Polling(

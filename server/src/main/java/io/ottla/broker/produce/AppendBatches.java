@@ -151,7 +151,7 @@ public final class AppendBatches {
   public PendingBatches begin(ServingCluster cluster, List<Batch> batches, long deadlineNanos)
       throws InterruptedException {
     long startNanos = System.nanoTime();
-    List<Begun.One> all = new ArrayList<>(batches.size());
+    List<QueuedBatches.One> all = new ArrayList<>(batches.size());
     Map<Accumulator, List<PendingAppend>> byGroup = new LinkedHashMap<>();
     for (Batch batch : batches) {
       Accumulator accumulator = groupOf(cluster, batch).accumulator();
@@ -161,12 +161,12 @@ public final class AppendBatches {
       if (refused == null && !pending.isSettled()) {
         byGroup.computeIfAbsent(accumulator, _ -> new ArrayList<>()).add(pending);
       }
-      all.add(new Begun.One(batch, pending, refused));
+      all.add(new QueuedBatches.One(batch, pending, refused));
     }
     for (Map.Entry<Accumulator, List<PendingAppend>> shares : byGroup.entrySet()) {
       shares.getKey().enqueueInTurn(shares.getValue(), deadlineNanos);
     }
-    return new Begun(cluster, all, counts, startNanos);
+    return new QueuedBatches(cluster, all, counts, startNanos);
   }
 
   private static DataGroup groupOf(ServingCluster cluster, Batch batch) {
@@ -208,7 +208,8 @@ public final class AppendBatches {
   }
 
   /** Batches that are queued or refused. Used by one thread at a time. */
-  private record Begun(ServingCluster cluster, List<One> all, ProduceCounts counts, long startNanos)
+  private record QueuedBatches(
+      ServingCluster cluster, List<One> all, ProduceCounts counts, long startNanos)
       implements PendingBatches {
 
     /**

@@ -5,6 +5,7 @@ import io.ottla.broker.append.Event;
 import io.ottla.broker.append.Share;
 import io.ottla.broker.append.Share.Condition;
 import io.ottla.broker.produce.ProduceEvents.StreamRequest;
+import io.ottla.broker.produce.ProduceStream.CommittedRange;
 import io.ottla.broker.sequence.ProducerClaim;
 import io.ottla.broker.sequence.ProducerClaim.ProducerKey;
 import io.ottla.broker.serve.TopicDirectory.TopicRef;
@@ -185,7 +186,7 @@ final class AppendedStream implements ProduceStream {
 
   @Override
   public Progress progress() {
-    SortedMap<Integer, Extent> extents = new TreeMap<>();
+    SortedMap<Integer, CommittedRange> extents = new TreeMap<>();
     long count = 0;
     for (StreamedPartition partition : partitions) {
       if (partition != null && partition.extent().count() > 0) {

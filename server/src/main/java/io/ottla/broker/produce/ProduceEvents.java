@@ -95,7 +95,7 @@ public final class ProduceEvents {
     List<@Nullable Outcome> outcomes =
         new Delivery(found.cluster(), topic, sent, deadlineNanos, counts).deliver();
     AppendRefusals refusals = new AppendRefusals(found.cluster(), topic);
-    return new ProduceAnswer(topic, shares, sent, outcomes, refusals, nowMs).answer();
+    return new EventResults(topic, shares, sent, outcomes, refusals, nowMs).answer();
   }
 
   private static Optional<Refusal> firstRefusal(Topic topic, List<Event> events) {

@@ -28,7 +28,7 @@ public interface ProduceStream {
    * @param partitions the extents by partition number; partitions without committed events are
    *     absent
    */
-  record Progress(long count, SortedMap<Integer, Extent> partitions) {}
+  record Progress(long count, SortedMap<Integer, CommittedRange> partitions) {}
 
   /**
    * The committed events of the body in one partition.
@@ -37,7 +37,7 @@ public interface ProduceStream {
    * @param last the offset of the last event; other events may lie in between
    * @param count the number of the body's events in the partition
    */
-  record Extent(long first, long last, long count) {}
+  record CommittedRange(long first, long last, long count) {}
 
   /**
    * Returns the reason why the topic does not accept this event, or null if it does. Any thread may

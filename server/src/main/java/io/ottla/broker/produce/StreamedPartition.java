@@ -1,7 +1,7 @@
 package io.ottla.broker.produce;
 
 import io.ottla.broker.append.Event;
-import io.ottla.broker.produce.ProduceStream.Extent;
+import io.ottla.broker.produce.ProduceStream.CommittedRange;
 import io.ottla.broker.produce.ProduceStream.NumberedEvent;
 import io.ottla.broker.sequence.ProducerClaim.Mark;
 import io.ottla.broker.sequence.SequenceProgress;
@@ -23,10 +23,10 @@ final class StreamedPartition {
   private final ArrayList<NumberedEvent> waiting = new ArrayList<>();
   private Mark mark = Mark.START;
   private Mark markBehindAll = Mark.START;
-  private Extent extent = new Extent(-1, -1, 0);
+  private CommittedRange extent = new CommittedRange(-1, -1, 0);
 
   /** The extent without the events that the partition had before this stream sent them. */
-  private Extent ownExtent = extent;
+  private CommittedRange ownExtent = extent;
 
   /** The progress that the partition last reported; null before. */
   private @Nullable SequenceProgress known;
@@ -72,7 +72,7 @@ final class StreamedPartition {
   }
 
   /** Returns the extent of the committed events. */
-  Extent extent() {
+  CommittedRange extent() {
     return extent;
   }
 
@@ -80,7 +80,7 @@ final class StreamedPartition {
   void appended(long baseOffset) {
     long first = extent.count() == 0 ? baseOffset : extent.first();
     int count = waiting.size();
-    extent = new Extent(first, baseOffset + count - 1, extent.count() + count);
+    extent = new CommittedRange(first, baseOffset + count - 1, extent.count() + count);
     ownExtent = extent;
     mark = markBehindAll;
     waiting.clear();
@@ -96,7 +96,7 @@ final class StreamedPartition {
       return false;
     }
     known = progress;
-    extent = new Extent(progress.firstOffset(), progress.lastOffset(), progress.count());
+    extent = new CommittedRange(progress.firstOffset(), progress.lastOffset(), progress.count());
     return true;
   }
 

@@ -38,10 +38,10 @@ public final class BatchReader {
   private static final long MOST_UNFINISHED = 1_000;
   private static final Duration UNFINISHED_KEPT = Duration.ofSeconds(30);
 
-  private final AsyncCache<Place, DecodedBatch> shared =
+  private final AsyncCache<BatchStart, DecodedBatch> shared =
       Caffeine.newBuilder()
           .maximumWeight(SHARED_BYTES)
-          .<Place, DecodedBatch>weigher(
+          .<BatchStart, DecodedBatch>weigher(
               (_, batch) -> (int) Math.min(Integer.MAX_VALUE, batch.memoryBytes()))
           .executor(Runnable::run)
           .buildAsync();
@@ -50,7 +50,7 @@ public final class BatchReader {
    * The batches that were left in the middle, kept for a short time and while there is memory to
    * spare. They are released in time even if nobody reads any more.
    */
-  private final Cache<Place, DecodedBatch> unfinished =
+  private final Cache<BatchStart, DecodedBatch> unfinished =
       Caffeine.newBuilder()
           .softValues()
           .maximumSize(MOST_UNFINISHED)
@@ -63,21 +63,21 @@ public final class BatchReader {
   private final TopicTraffic traffic = new TopicTraffic();
 
   /** The place at which reading of a batch begins. */
-  private record Place(UUID topicId, int partition, long offset) {
-    Place at(long otherOffset) {
-      return new Place(topicId, partition, otherOffset);
+  private record BatchStart(UUID topicId, int partition, long offset) {
+    BatchStart at(long otherOffset) {
+      return new BatchStart(topicId, partition, otherOffset);
     }
   }
 
   /** The state of one read. One owner. */
-  private final class Reading {
-    private final Place start;
+  private final class ReadProgress {
+    private final BatchStart start;
     private final long endOffset;
     private final RecordCollector collector;
     private final List<RecordRun> runs = new ArrayList<>();
     private long nextOffset;
 
-    private Reading(Place start, long endOffset, RecordCollector collector) {
+    private ReadProgress(BatchStart start, long endOffset, RecordCollector collector) {
       this.start = start;
       this.endOffset = endOffset;
       this.collector = collector;
@@ -153,7 +153,8 @@ public final class BatchReader {
     if (offset < range.get().startOffset() || offset > endOffset) {
       return new RecordRead.OutOfRange(range.get().startOffset(), endOffset);
     }
-    Reading reading = new Reading(new Place(topicId, partition, offset), endOffset, collector);
+    ReadProgress reading =
+        new ReadProgress(new BatchStart(topicId, partition, offset), endOffset, collector);
     if (offset == endOffset) {
       return reading.taken();
     }
@@ -171,14 +172,14 @@ public final class BatchReader {
     return isTail ? tail(from, reading) : readAlone(from, reading);
   }
 
-  private Optional<DecodedBatch> sharedAt(Place place) {
+  private Optional<DecodedBatch> sharedAt(BatchStart place) {
     CompletableFuture<DecodedBatch> batch = shared.getIfPresent(place);
     return batch == null || !batch.isDone() || batch.isCompletedExceptionally()
         ? Optional.empty()
         : Optional.of(batch.join());
   }
 
-  private void share(Place place, DecodedBatch batch) {
+  private void share(BatchStart place, DecodedBatch batch) {
     shared.asMap().putIfAbsent(place, CompletableFuture.completedFuture(batch));
   }
 
@@ -186,7 +187,7 @@ public final class BatchReader {
    * Reads a batch for all readers at the same place. One of them reads, and the others wait for the
    * batch.
    */
-  private RecordRead tail(PartitionReader from, Reading reading) throws IOException {
+  private RecordRead tail(PartitionReader from, ReadProgress reading) throws IOException {
     CompletableFuture<DecodedBatch> mine = new CompletableFuture<>();
     CompletableFuture<DecodedBatch> others = shared.asMap().putIfAbsent(reading.start, mine);
     if (others != null) {
@@ -205,7 +206,7 @@ public final class BatchReader {
   }
 
   private RecordRead readForAll(
-      PartitionReader from, Reading reading, CompletableFuture<DecodedBatch> awaited)
+      PartitionReader from, ReadProgress reading, CompletableFuture<DecodedBatch> awaited)
       throws IOException {
     return read(
         from,
@@ -217,7 +218,7 @@ public final class BatchReader {
         });
   }
 
-  private RecordRead readAlone(PartitionReader from, Reading reading) throws IOException {
+  private RecordRead readAlone(PartitionReader from, ReadProgress reading) throws IOException {
     return read(from, reading, _ -> {});
   }
 
@@ -227,9 +228,9 @@ public final class BatchReader {
     void batch(DecodedBatch batch);
   }
 
-  private static RecordRead read(PartitionReader from, Reading reading, Decoded decoded)
+  private static RecordRead read(PartitionReader from, ReadProgress reading, Decoded decoded)
       throws IOException {
-    Place start = reading.start;
+    BatchStart start = reading.start;
     return switch (from.read(
         start.topicId(), start.partition(), start.offset(), reading.collector.wantedBytes())) {
       case PartitionRead.Batches read -> {

@@ -29,7 +29,7 @@ final class PartitionSearch {
   /** The size at which a piece is given up and a shorter one is read. */
   private static final int MOST_PIECE_BYTES = 4 * PIECE_BYTES;
 
-  private final Piece.Source source;
+  private final SearchedBatches.SearchedPartition source;
   private final RecordFilter filter;
   private final EventFilter wanted;
 
@@ -56,7 +56,11 @@ final class PartitionSearch {
    * @throws IOException if the replica does not have the partition
    */
   PartitionSearch(
-      Piece.Source source, EventFilter wanted, long fromOffset, long nextOffset, boolean isLate)
+      SearchedBatches.SearchedPartition source,
+      EventFilter wanted,
+      long fromOffset,
+      long nextOffset,
+      boolean isLate)
       throws IOException {
     Range range = source.range();
     this.isLate = isLate;
@@ -71,7 +75,7 @@ final class PartitionSearch {
   }
 
   /** Returns the time of the newest record in the segment that ends at or behind an offset. */
-  private static long newestMs(Piece.Source source, long nextOffset) {
+  private static long newestMs(SearchedBatches.SearchedPartition source, long nextOffset) {
     long newestMs = Long.MIN_VALUE;
     for (SegmentSummary segment : source.reader().segments(source.topicId(), source.partition())) {
       if (segment.baseOffset() < nextOffset && segment.sizeBytes() > 0) {
@@ -168,7 +172,7 @@ final class PartitionSearch {
     if (isDone()) {
       return List.of();
     }
-    Piece piece = readPiece();
+    SearchedBatches piece = readPiece();
     List<DamagedOffsets> damaged = new ArrayList<>(piece.damaged());
     searchedFrom = piece.fromOffset();
     for (int i = piece.batches().size() - 1; i >= 0 && searchedFrom == piece.fromOffset(); i--) {
@@ -210,11 +214,12 @@ final class PartitionSearch {
     }
   }
 
-  private Piece readPiece() throws IOException {
+  private SearchedBatches readPiece() throws IOException {
     while (true) {
       long fromOffset = Math.max(startOffset, nextOffset - stepOffsets);
       int mostBytes = nextOffset - fromOffset == 1 ? Integer.MAX_VALUE : MOST_PIECE_BYTES;
-      Optional<Piece> piece = Piece.read(source, fromOffset, nextOffset, mostBytes);
+      Optional<SearchedBatches> piece =
+          SearchedBatches.read(source, fromOffset, nextOffset, mostBytes);
       if (piece.isPresent()) {
         return piece.get();
       }

@@ -101,7 +101,7 @@ public final class SearchEvents {
         cursor
             .map(last -> last.offsets().size() / SearchPlan.offsetsPerPartition(request.filter()))
             .orElse(request.partition().isPresent() ? 1 : topic.partitions());
-    List<Piece.Source> partitions = new ArrayList<>();
+    List<SearchedBatches.SearchedPartition> partitions = new ArrayList<>();
     boolean fromLeaders = true;
     for (int partition = first; partition < first + count; partition++) {
       DataGroup group = found.cluster().dataGroup(topic.groupOfPartition().get(partition));
@@ -111,7 +111,7 @@ public final class SearchEvents {
       if (reader.isEmpty()) {
         return Answer.refused(unreadable(found));
       }
-      partitions.add(new Piece.Source(reader.get(), topic.id(), partition));
+      partitions.add(new SearchedBatches.SearchedPartition(reader.get(), topic.id(), partition));
     }
     try {
       SearchPlan plan =

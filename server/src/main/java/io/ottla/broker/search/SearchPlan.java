@@ -27,9 +27,10 @@ final class SearchPlan {
   }
 
   /** Begins at the present ends of all partitions. */
-  static SearchPlan begin(List<Piece.Source> partitions, EventFilter filter) throws IOException {
+  static SearchPlan begin(List<SearchedBatches.SearchedPartition> partitions, EventFilter filter)
+      throws IOException {
     SearchPlan plan = new SearchPlan(filter.untilMs().isPresent());
-    for (Piece.Source partition : partitions) {
+    for (SearchedBatches.SearchedPartition partition : partitions) {
       if (plan.hasLate) {
         long lateFrom = firstAfter(partition, filter.untilMs().getAsLong());
         plan.add(partition, filter, lateFrom, lateFrom, Long.MAX_VALUE);
@@ -45,7 +46,8 @@ final class SearchPlan {
    *
    * @param offsets the result of {@link #offsets}, or anything else of the same length
    */
-  static SearchPlan resume(List<Piece.Source> partitions, EventFilter filter, List<Long> offsets)
+  static SearchPlan resume(
+      List<SearchedBatches.SearchedPartition> partitions, EventFilter filter, List<Long> offsets)
       throws IOException {
     SearchPlan plan = new SearchPlan(filter.untilMs().isPresent());
     for (int i = 0; i < partitions.size(); i++) {
@@ -64,14 +66,19 @@ final class SearchPlan {
   }
 
   private void add(
-      Piece.Source partition, EventFilter filter, long nextOffset, long lateFrom, long lateNext)
+      SearchedBatches.SearchedPartition partition,
+      EventFilter filter,
+      long nextOffset,
+      long lateFrom,
+      long lateNext)
       throws IOException {
     searches.add(new PartitionSearch(partition, filter, 0, nextOffset, false));
     searches.add(new PartitionSearch(partition, filter, lateFrom, lateNext, true));
   }
 
   /** Returns the offset of the first event after a time, or the partition's end. */
-  private static long firstAfter(Piece.Source partition, long timestampMs) throws IOException {
+  private static long firstAfter(SearchedBatches.SearchedPartition partition, long timestampMs)
+      throws IOException {
     try {
       return switch (partition.firstSince(timestampMs + 1)) {
         case OffsetLookup.Found(long offset, _, _) -> offset;

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KafkaProducers {
   private final Map<Long, KafkaProducer> producers = new ConcurrentHashMap<>();
-  private final ProducerMemory.Share memory;
+  private final ProducerMemory.StoreMemory memory;
 
   /** The number of bytes that all producers take of {@code memory}. */
   private long sizeBytes;
@@ -58,7 +58,7 @@ public final class KafkaProducers {
   }
 
   /** Creates an instance from a snapshot. */
-  public KafkaProducers(Snapshot saved, ProducerMemory.Share memory) {
+  public KafkaProducers(Snapshot saved, ProducerMemory.StoreMemory memory) {
     this.memory = memory;
     producers.putAll(saved.producers());
     producers.values().forEach(producer -> add(producer.sizeBytes()));

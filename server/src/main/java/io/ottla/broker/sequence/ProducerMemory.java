@@ -26,7 +26,7 @@ import java.util.function.LongSupplier;
  */
 public final class ProducerMemory {
   private final LongSupplier limitBytes;
-  private final List<Share> shares = new CopyOnWriteArrayList<>();
+  private final List<StoreMemory> shares = new CopyOnWriteArrayList<>();
   private final Interner<SequenceBlock> blocks = Interner.newWeakInterner();
   private final Interner<ProducerKey> producers = Interner.newWeakInterner();
 
@@ -43,7 +43,7 @@ public final class ProducerMemory {
   /** Returns the number of bytes that all replicas together take now. */
   public long heldBytes() {
     long held = 0;
-    for (Share share : shares) {
+    for (StoreMemory share : shares) {
       held += share.heldBytes.get();
     }
     return held;
@@ -68,8 +68,8 @@ public final class ProducerMemory {
   }
 
   /** Opens the share of one store, which counts until it is closed. */
-  public Share open() {
-    Share share = new Share();
+  public StoreMemory open() {
+    StoreMemory share = new StoreMemory();
     shares.add(share);
     return share;
   }
@@ -78,10 +78,10 @@ public final class ProducerMemory {
    * The memory that one store takes. The store's apply thread changes the amount; any thread may
    * read it.
    */
-  public final class Share implements AutoCloseable {
+  public final class StoreMemory implements AutoCloseable {
     private final AtomicLong heldBytes = new AtomicLong();
 
-    private Share() {}
+    private StoreMemory() {}
 
     public void add(long bytes) {
       if (bytes != 0) {

@@ -48,10 +48,10 @@ final class SequenceBlock {
   /** Returns a block of these items, which must be in order and not empty. */
   static SequenceBlock of(List<Item> items) {
     ByteBuffer out = ByteBuffer.allocate(items.size() * SequenceCodec.MOST_BYTES);
-    SequenceCodec.Before before = SequenceCodec.Before.NOTHING;
+    SequenceCodec.DeltaBase before = SequenceCodec.DeltaBase.NOTHING;
     for (Item item : items) {
       SequenceCodec.write(before, item.sequence(), item.progress(), out);
-      before = SequenceCodec.Before.of(item.sequence(), item.progress());
+      before = SequenceCodec.DeltaBase.of(item.sequence(), item.progress());
     }
     byte[] bytes = Arrays.copyOf(out.array(), out.position());
     return new SequenceBlock(bytes, items.size(), items.getLast().sequence());
@@ -70,7 +70,7 @@ final class SequenceBlock {
   }
 
   /** Returns the items from the reader's position to the end of its run. */
-  static List<Item> items(SequenceCodec.Reader reader) {
+  static List<Item> items(SequenceCodec.SequenceReader reader) {
     List<Item> items = new ArrayList<>();
     while (reader.next()) {
       items.add(new Item(reader.sequence(), reader.progress()));
@@ -112,8 +112,8 @@ final class SequenceBlock {
     return bytes;
   }
 
-  SequenceCodec.Reader reader() {
-    return new SequenceCodec.Reader(bytes, bytes.length);
+  SequenceCodec.SequenceReader reader() {
+    return new SequenceCodec.SequenceReader(bytes, bytes.length);
   }
 
   @Override
@@ -142,7 +142,7 @@ final class SequenceBlock {
     byte[] bytes = new byte[sizeBytes];
     in.readFully(bytes);
     long last = below;
-    SequenceCodec.Reader reader = new SequenceCodec.Reader(bytes, bytes.length);
+    SequenceCodec.SequenceReader reader = new SequenceCodec.SequenceReader(bytes, bytes.length);
     try {
       for (int i = 0; i < count; i++) {
         if (!reader.next() || reader.sequence() <= last) {

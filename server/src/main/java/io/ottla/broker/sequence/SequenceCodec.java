@@ -5,8 +5,8 @@ import java.nio.ByteBuffer;
 
 /**
  * The byte format of a run of sequences, with what a partition has of each. Each sequence is
- * written as its differences from the one before. Stateless; a {@link Reader} has one owner at a
- * time.
+ * written as its differences from the one before. Stateless; a {@link SequenceReader} has one owner
+ * at a time.
  *
  * <pre>{@code
  * byte flags | [sequence] | [line] | long checksum | [firstOffset] | [span] | [count] | [timestampMs]
@@ -40,17 +40,17 @@ final class SequenceCodec {
   private SequenceCodec() {}
 
   /** The values with which the next sequence of a run is compared. Immutable. */
-  record Before(long sequence, long nextOffset, long timestampMs) {
+  record DeltaBase(long sequence, long nextOffset, long timestampMs) {
     /** The values before the first sequence. */
-    static final Before NOTHING = new Before(-1, 0, 0);
+    static final DeltaBase NOTHING = new DeltaBase(-1, 0, 0);
 
-    static Before of(long sequence, SequenceProgress progress) {
-      return new Before(sequence, progress.lastOffset() + 1, progress.timestampMs());
+    static DeltaBase of(long sequence, SequenceProgress progress) {
+      return new DeltaBase(sequence, progress.lastOffset() + 1, progress.timestampMs());
     }
   }
 
   /** Writes one sequence. {@code out} must have room for {@link #MOST_BYTES}. */
-  static void write(Before before, long sequence, SequenceProgress progress, ByteBuffer out) {
+  static void write(DeltaBase before, long sequence, SequenceProgress progress, ByteBuffer out) {
     long line = progress.mark().line();
     long count = progress.count();
     long span = progress.lastOffset() - progress.firstOffset();
@@ -90,17 +90,17 @@ final class SequenceCodec {
    * Reads the sequences of a run one after the other. If the bytes are not a run, it may throw
    * {@code BufferUnderflowException} or return any values.
    */
-  static final class Reader {
+  static final class SequenceReader {
     private final ByteBuffer in;
-    private long sequence = Before.NOTHING.sequence();
+    private long sequence = DeltaBase.NOTHING.sequence();
     private long line;
     private long checksum;
     private long firstOffset;
-    private long lastOffset = Before.NOTHING.nextOffset() - 1;
+    private long lastOffset = DeltaBase.NOTHING.nextOffset() - 1;
     private long count;
     private long timestampMs;
 
-    Reader(byte[] bytes, int sizeBytes) {
+    SequenceReader(byte[] bytes, int sizeBytes) {
       this.in = ByteBuffer.wrap(bytes, 0, sizeBytes);
     }
 

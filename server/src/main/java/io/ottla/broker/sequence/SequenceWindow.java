@@ -1,8 +1,8 @@
 package io.ottla.broker.sequence;
 
 import io.ottla.broker.sequence.SequenceBlock.Item;
-import io.ottla.broker.sequence.SequenceCodec.Before;
-import io.ottla.broker.sequence.SequenceCodec.Reader;
+import io.ottla.broker.sequence.SequenceCodec.DeltaBase;
+import io.ottla.broker.sequence.SequenceCodec.SequenceReader;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -54,7 +54,7 @@ public final class SequenceWindow {
   private static final SequenceBlock[] NO_BLOCKS = {};
   private static final byte[] NO_BYTES = {};
 
-  private final ProducerMemory.Share memory;
+  private final ProducerMemory.StoreMemory memory;
   private SequenceBlock[] blocks = NO_BLOCKS;
   private int blocksBytes;
 
@@ -91,7 +91,7 @@ public final class SequenceWindow {
    */
   private int lastPositionBytes;
 
-  private Before beforeLast = Before.NOTHING;
+  private DeltaBase beforeLast = DeltaBase.NOTHING;
 
   /** The offset with which the next sequence is compared, together with {@link #timestampMs}. */
   private long nextOffset;
@@ -166,7 +166,7 @@ public final class SequenceWindow {
     }
 
     /** Reads a snapshot of the first version, which has seven longs for each sequence. */
-    public static Snapshot readFromV1(DataInputStream in, ProducerMemory.Share memory)
+    public static Snapshot readFromV1(DataInputStream in, ProducerMemory.StoreMemory memory)
         throws IOException {
       SequenceWindow window = new SequenceWindow(memory);
       window.lastUsedMs = in.readLong();
@@ -191,12 +191,12 @@ public final class SequenceWindow {
   }
 
   /** Creates a window that remembers nothing. */
-  public SequenceWindow(ProducerMemory.Share memory) {
+  public SequenceWindow(ProducerMemory.StoreMemory memory) {
     this.memory = memory;
   }
 
   /** Creates a window from a snapshot. */
-  public SequenceWindow(Snapshot saved, ProducerMemory.Share memory) {
+  public SequenceWindow(Snapshot saved, ProducerMemory.StoreMemory memory) {
     this.memory = memory;
     SequenceBlock[] own = saved.blocks.clone();
     count = saved.tailCount - saved.skipped;
@@ -212,13 +212,13 @@ public final class SequenceWindow {
     tail = Arrays.copyOf(saved.tail, saved.tailBytes);
     tailBytes = saved.tailBytes;
     tailCount = saved.tailCount;
-    Reader reader = new Reader(tail, tailBytes);
-    Before before = Before.NOTHING;
+    SequenceReader reader = new SequenceReader(tail, tailBytes);
+    DeltaBase before = DeltaBase.NOTHING;
     for (int i = 0; i < tailCount; i++) {
       int positionBytes = reader.positionBytes();
       reader.next();
       isLast(positionBytes, before, reader.sequence(), reader.progress());
-      before = Before.of(reader.sequence(), reader.progress());
+      before = DeltaBase.of(reader.sequence(), reader.progress());
     }
     lastUsedMs = saved.lastUsedMs;
     remembered = count;
@@ -256,7 +256,7 @@ public final class SequenceWindow {
     if (skipped == 0) {
       return floorBelow;
     }
-    Reader reader = blocks[0].reader();
+    SequenceReader reader = blocks[0].reader();
     for (int i = 0; i < skipped; i++) {
       reader.next();
     }
@@ -272,7 +272,8 @@ public final class SequenceWindow {
       return null;
     }
     int block = blockOf(sequence);
-    Reader reader = block < blocks.length ? blocks[block].reader() : new Reader(tail, tailBytes);
+    SequenceReader reader =
+        block < blocks.length ? blocks[block].reader() : new SequenceReader(tail, tailBytes);
     while (reader.next() && reader.sequence() <= sequence) {
       if (reader.sequence() == sequence) {
         return reader.progress();
@@ -314,7 +315,7 @@ public final class SequenceWindow {
       count = keep;
       dropSkipped();
     } else {
-      List<Item> items = SequenceBlock.items(new Reader(tail, tailBytes));
+      List<Item> items = SequenceBlock.items(new SequenceReader(tail, tailBytes));
       int forgotten = count - keep;
       floorBelow = forgotten == 0 ? floorBelow : items.get(forgotten - 1).sequence();
       rewriteTail(items.subList(forgotten, items.size()));
@@ -333,8 +334,8 @@ public final class SequenceWindow {
     if (tailCount > 0 && endsBlock(lastSequence)) {
       closeTail();
     }
-    Before before =
-        tailCount == 0 ? Before.NOTHING : new Before(lastSequence, nextOffset, timestampMs);
+    DeltaBase before =
+        tailCount == 0 ? DeltaBase.NOTHING : new DeltaBase(lastSequence, nextOffset, timestampMs);
     tailCount++;
     count++;
     writeLast(tailBytes, before, sequence, progress);
@@ -345,7 +346,7 @@ public final class SequenceWindow {
    * {@link #tail}.
    */
   private void writeLast(
-      int positionBytes, Before before, long sequence, SequenceProgress progress) {
+      int positionBytes, DeltaBase before, long sequence, SequenceProgress progress) {
     ByteBuffer written = ByteBuffer.allocate(SequenceCodec.MOST_BYTES);
     SequenceCodec.write(before, sequence, progress, written);
     int endBytes = positionBytes + written.position();
@@ -358,7 +359,8 @@ public final class SequenceWindow {
     isLast(positionBytes, before, sequence, progress);
   }
 
-  private void isLast(int positionBytes, Before before, long sequence, SequenceProgress progress) {
+  private void isLast(
+      int positionBytes, DeltaBase before, long sequence, SequenceProgress progress) {
     lastPositionBytes = positionBytes;
     beforeLast = before;
     lastSequence = sequence;
@@ -400,7 +402,8 @@ public final class SequenceWindow {
       return;
     }
     if (at == blocks.length) {
-      rewriteTail(SequenceBlock.with(item, SequenceBlock.items(new Reader(tail, tailBytes))));
+      rewriteTail(
+          SequenceBlock.with(item, SequenceBlock.items(new SequenceReader(tail, tailBytes))));
       return;
     }
     List<Item> items = SequenceBlock.with(item, SequenceBlock.items(blocks[at].reader()));

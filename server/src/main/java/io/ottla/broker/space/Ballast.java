@@ -1,7 +1,7 @@
 package io.ottla.broker.space;
 
 import io.ottla.broker.space.SpaceWatch.Level;
-import io.ottla.broker.space.SpaceWatch.Reading;
+import io.ottla.broker.space.SpaceWatch.MeasuredSpace;
 import io.ottla.disk.Disk;
 import io.ottla.disk.Disk.OpenMode;
 import java.io.IOException;
@@ -65,7 +65,7 @@ public final class Ballast {
    *
    * @param mayHold false while the broker does not run
    */
-  public void tend(Reading reading, boolean mayHold) {
+  public void tend(MeasuredSpace reading, boolean mayHold) {
     if (reading.level() == Level.BELOW_FLOOR) {
       roomyLooks = 0;
       looksBefore = 1; // a disk that was full may soon be full again

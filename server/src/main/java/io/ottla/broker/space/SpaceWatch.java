@@ -25,7 +25,7 @@ public final class SpaceWatch {
   private final Disk disk;
   private final DiskReserve reserve;
   private final List<Path> directories;
-  private volatile List<Reading> readings;
+  private volatile List<MeasuredSpace> readings;
   private volatile boolean roomy = true;
 
   /** The level of free space on a disk. */
@@ -39,9 +39,9 @@ public final class SpaceWatch {
   }
 
   /** The latest result for a broker's disk. */
-  public record Reading(Level level, long usableBytes, long totalBytes, long reserveBytes) {
-    private static final Reading UNKNOWN =
-        new Reading(Level.ROOM, Long.MAX_VALUE, Long.MAX_VALUE, 0);
+  public record MeasuredSpace(Level level, long usableBytes, long totalBytes, long reserveBytes) {
+    private static final MeasuredSpace UNKNOWN =
+        new MeasuredSpace(Level.ROOM, Long.MAX_VALUE, Long.MAX_VALUE, 0);
 
     /** Returns whether the disk was checked at least once, and has a limit. */
     public boolean isKnown() {
@@ -58,13 +58,13 @@ public final class SpaceWatch {
     this.disk = disk;
     this.reserve = reserve;
     this.directories = List.copyOf(directories);
-    this.readings = directories.stream().map(_ -> Reading.UNKNOWN).toList();
+    this.readings = directories.stream().map(_ -> MeasuredSpace.UNKNOWN).toList();
   }
 
   /** Checks every disk. Called by one thread at a time. */
   public void look() {
-    List<Reading> before = readings;
-    Reading[] now = new Reading[before.size()];
+    List<MeasuredSpace> before = readings;
+    MeasuredSpace[] now = new MeasuredSpace[before.size()];
     boolean allRoomy = true;
     for (int i = 0; i < now.length; i++) {
       now[i] = look(directories.get(i), before.get(i));
@@ -74,7 +74,7 @@ public final class SpaceWatch {
     roomy = allRoomy;
   }
 
-  private Reading look(Path directory, Reading before) {
+  private MeasuredSpace look(Path directory, MeasuredSpace before) {
     DiskSpace space;
     try {
       space = disk.space(directory);
@@ -95,7 +95,7 @@ public final class SpaceWatch {
     if (level != before.level()) {
       say(directory, space, reserveBytes, level);
     }
-    return new Reading(level, space.usableBytes(), space.totalBytes(), reserveBytes);
+    return new MeasuredSpace(level, space.usableBytes(), space.totalBytes(), reserveBytes);
   }
 
   private static boolean isBelow(DiskSpace space, long boundBytes, boolean wasBelow) {
@@ -144,7 +144,7 @@ public final class SpaceWatch {
   }
 
   /** Returns the latest result for the disk of this broker; ids begin at 1. */
-  public Reading of(int brokerId) {
+  public MeasuredSpace of(int brokerId) {
     return readings.get(brokerId - 1);
   }
 }

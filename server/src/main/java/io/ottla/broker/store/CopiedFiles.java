@@ -27,7 +27,7 @@ final class CopiedFiles implements FileCheck {
 
   private final PartitionStore store;
   private final Disk disk;
-  private final List<StoreCheckpoint.Part> parts;
+  private final List<StoreCheckpoint.PartitionCheckpoint> parts;
   private final OtherReplicas others;
   private final List<Owned> old;
 
@@ -40,7 +40,7 @@ final class CopiedFiles implements FileCheck {
   CopiedFiles(
       PartitionStore store,
       Disk disk,
-      List<StoreCheckpoint.Part> parts,
+      List<StoreCheckpoint.PartitionCheckpoint> parts,
       OtherReplicas others,
       List<Owned> old) {
     this.store = store;
@@ -58,7 +58,7 @@ final class CopiedFiles implements FileCheck {
       }
       return;
     }
-    Optional<StoreCheckpoint.Part> part = partOf(copy.getParent());
+    Optional<StoreCheckpoint.PartitionCheckpoint> part = partOf(copy.getParent());
     if (part.isEmpty()) {
       LOG.warn("copied unseen: file={} reason=nobody knows whose it is", file.path());
       return;
@@ -92,7 +92,7 @@ final class CopiedFiles implements FileCheck {
   @Override
   public Path place(Path directory) throws IOException {
     String name = directory.getFileName().toString();
-    for (StoreCheckpoint.Part part : parts) {
+    for (StoreCheckpoint.PartitionCheckpoint part : parts) {
       if (PartitionDirectories.names(part.metadata()).contains(name)) {
         return store.directories().claimToArrive(name, part.metadata());
       }
@@ -104,10 +104,10 @@ final class CopiedFiles implements FileCheck {
    * Returns the partition that a directory belongs to. The directory's metadata was copied before
    * its segments.
    */
-  private Optional<StoreCheckpoint.Part> partOf(Path directory) throws IOException {
+  private Optional<StoreCheckpoint.PartitionCheckpoint> partOf(Path directory) throws IOException {
     Optional<PartitionMetadata> metadata = PartitionMetadata.read(disk, directory);
     String name = directory.getFileName().toString();
-    for (StoreCheckpoint.Part part : parts) {
+    for (StoreCheckpoint.PartitionCheckpoint part : parts) {
       PartitionMetadata wanted = part.metadata();
       boolean isIt =
           metadata.isPresent()

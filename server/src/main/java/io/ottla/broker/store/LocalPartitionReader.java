@@ -89,11 +89,11 @@ final class LocalPartitionReader implements PartitionReader {
 
   /** Finds a record by its time. */
   @FunctionalInterface
-  private interface Look {
+  private interface TimeLookup {
     Optional<TimedOffset> at(LogTimes times) throws IOException;
   }
 
-  private OffsetLookup lookUp(UUID topicId, int partition, Look look) throws IOException {
+  private OffsetLookup lookUp(UUID topicId, int partition, TimeLookup look) throws IOException {
     PartitionReplica replica = store.find(topicId, partition);
     if (replica == null) {
       return new OffsetLookup.NoSuchPartition();

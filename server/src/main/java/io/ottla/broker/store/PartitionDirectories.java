@@ -157,11 +157,11 @@ public final class PartitionDirectories {
   }
 
   /** Claims a name for a group, or returns false if the group cannot have it. */
-  private interface Claim {
+  private interface NameClaim {
     boolean tryFor(String name, int group) throws IOException;
   }
 
-  private String claimLong(PartitionMetadata metadata, String suffix, Claim claim)
+  private String claimLong(PartitionMetadata metadata, String suffix, NameClaim claim)
       throws IOException {
     String name = longName(metadata, suffix);
     String more = "." + metadata.incarnation();

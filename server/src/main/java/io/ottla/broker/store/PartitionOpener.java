@@ -23,7 +23,7 @@ final class PartitionOpener {
   private final Disk disk;
   private final PartitionDirectories directories;
   private final OpenFiles openFiles;
-  private final ProducerMemory.Share memory;
+  private final ProducerMemory.StoreMemory memory;
   private final OtherReplicas others;
 
   PartitionOpener(
@@ -32,7 +32,7 @@ final class PartitionOpener {
       Disk disk,
       PartitionDirectories directories,
       OpenFiles openFiles,
-      ProducerMemory.Share memory,
+      ProducerMemory.StoreMemory memory,
       OtherReplicas others) {
     this.store = store;
     this.group = group;
@@ -83,7 +83,8 @@ final class PartitionOpener {
    *
    * @param found the directories of the group that have no partition yet
    */
-  PartitionReplica restore(StoreCheckpoint.Part part, List<Owned> found) throws IOException {
+  PartitionReplica restore(StoreCheckpoint.PartitionCheckpoint part, List<Owned> found)
+      throws IOException {
     String name = locate(part, found);
     boolean hasMetadata = part.metadata().isIn(disk, directories.path(name));
     if (!hasMetadata) {
@@ -113,7 +114,8 @@ final class PartitionOpener {
    * Returns the directory name of a partition that the checkpoint names. A directory that was moved
    * aside is moved back.
    */
-  private String locate(StoreCheckpoint.Part part, List<Owned> found) throws IOException {
+  private String locate(StoreCheckpoint.PartitionCheckpoint part, List<Owned> found)
+      throws IOException {
     PartitionMetadata metadata = part.metadata();
     Owned aside = null;
     for (Owned owned : found) {

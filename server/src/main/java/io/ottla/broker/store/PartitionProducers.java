@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PartitionProducers {
   private final Map<ProducerKey, SequenceWindow> windows = new ConcurrentHashMap<>();
-  private final ProducerMemory.Share memory;
+  private final ProducerMemory.StoreMemory memory;
 
   /** The number of bytes that all windows take of {@code memory}. */
   private long sizeBytes;
@@ -73,12 +73,12 @@ public final class PartitionProducers {
   }
 
   /** Creates an instance that remembers nothing. */
-  PartitionProducers(ProducerMemory.Share memory) {
+  PartitionProducers(ProducerMemory.StoreMemory memory) {
     this(Snapshot.EMPTY, memory);
   }
 
   /** Creates an instance from a snapshot. */
-  PartitionProducers(Snapshot saved, ProducerMemory.Share memory) {
+  PartitionProducers(Snapshot saved, ProducerMemory.StoreMemory memory) {
     this.memory = memory;
     saved
         .windows()

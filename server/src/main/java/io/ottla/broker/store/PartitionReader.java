@@ -31,7 +31,7 @@ public interface PartitionReader extends SegmentSource {
    * Reads record batches from {@code offset} on into given memory.
    *
    * @param maxBytes the most bytes to return, which only the first batch may exceed
-   * @throws ReadTarget.FullException if the target has no memory for the read
+   * @throws ReadTarget.TargetFullException if the target has no memory for the read
    */
   PartitionRead read(UUID topicId, int partition, long offset, int maxBytes, ReadTarget target)
       throws IOException;

@@ -84,7 +84,7 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
   private final PartitionDirectories directories;
   private final PartitionOpener opener;
   private final PartitionListener listener;
-  private final ProducerMemory.Share memory;
+  private final ProducerMemory.StoreMemory memory;
   private final OtherReplicas others;
   private final PartitionReader reader = new LocalPartitionReader(this);
   private final GroupTable groups = new GroupTable();
@@ -224,7 +224,7 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
             ? StoreCheckpoint.read(group, checkpoint.get())
             : new StoreCheckpoint(group, List.of(), new ForgottenProducers(), new byte[0]);
     List<Owned> found = directories.rescan(group);
-    for (StoreCheckpoint.Part part : saved.parts()) {
+    for (StoreCheckpoint.PartitionCheckpoint part : saved.parts()) {
       PartitionReplica replica = opener.restore(part, found);
       partitions.put(id(part.metadata()), replica);
       found.removeIf(owned -> owned.name().equals(replica.directoryName()));
@@ -415,10 +415,10 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
 
   @Override
   public Capture capture() {
-    List<StoreCapture.Part> parts = new ArrayList<>(partitions.size());
+    List<StoreCapture.PartitionCapture> parts = new ArrayList<>(partitions.size());
     for (PartitionReplica replica : partitions.values()) {
       parts.add(
-          new StoreCapture.Part(
+          new StoreCapture.PartitionCapture(
               replica,
               replica.config(),
               replica.log().capture(),
@@ -431,7 +431,8 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
 
   @Override
   public FileCheck fileCheck(byte[] checkpoint) throws IOException {
-    List<StoreCheckpoint.Part> parts = StoreCheckpoint.read(group, checkpoint).parts();
+    List<StoreCheckpoint.PartitionCheckpoint> parts =
+        StoreCheckpoint.read(group, checkpoint).parts();
     return new CopiedFiles(this, disk, parts, others, directories.owned(group));
   }
 

@@ -22,14 +22,14 @@ final class StoreCapture implements ReplicatedState.Capture {
   private final int group;
   private final Disk disk;
   private final PartitionDirectories directories;
-  private final List<Part> parts;
+  private final List<PartitionCapture> parts;
   private final GroupTable.Snapshot groups;
   private final ForgottenProducers forgotten;
   private final Queue<String> allDoomed;
   private final List<String> doomed;
 
   /** The state of one partition at that index. */
-  record Part(
+  record PartitionCapture(
       PartitionReplica replica,
       PartitionConfig config,
       LogCapture log,
@@ -46,7 +46,7 @@ final class StoreCapture implements ReplicatedState.Capture {
       int group,
       Disk disk,
       PartitionDirectories directories,
-      List<Part> parts,
+      List<PartitionCapture> parts,
       GroupTable.Snapshot groups,
       ForgottenProducers forgotten,
       Queue<String> allDoomed) {
@@ -62,7 +62,7 @@ final class StoreCapture implements ReplicatedState.Capture {
 
   @Override
   public void force() throws IOException {
-    for (Part part : parts) {
+    for (PartitionCapture part : parts) {
       try {
         forceDirectory(part.replica());
         part.log().force();
@@ -108,10 +108,10 @@ final class StoreCapture implements ReplicatedState.Capture {
 
   @Override
   public byte[] state() {
-    List<StoreCheckpoint.Part> states = new ArrayList<>(parts.size());
-    for (Part part : parts) {
+    List<StoreCheckpoint.PartitionCheckpoint> states = new ArrayList<>(parts.size());
+    for (PartitionCapture part : parts) {
       states.add(
-          new StoreCheckpoint.Part(
+          new StoreCheckpoint.PartitionCheckpoint(
               part.replica().metadata(),
               part.config(),
               part.log().checkpoint(),
@@ -124,7 +124,7 @@ final class StoreCapture implements ReplicatedState.Capture {
   @Override
   public List<ReplicatedState.PinnedFile> files() {
     List<ReplicatedState.PinnedFile> files = new ArrayList<>();
-    for (Part part : parts) {
+    for (PartitionCapture part : parts) {
       Path directory = directories.relativePath(part.replica().directoryName());
       files.add(
           new ReplicatedState.PinnedFile(
@@ -140,7 +140,7 @@ final class StoreCapture implements ReplicatedState.Capture {
 
   @Override
   public void durable() throws IOException {
-    for (Part part : parts) {
+    for (PartitionCapture part : parts) {
       part.replica().removeDoomed(part.log());
     }
     for (String name : doomed) {

@@ -44,7 +44,7 @@ import java.util.UUID;
  */
 @SuppressWarnings("ArrayRecordComponent") // handed on, never compared
 record StoreCheckpoint(
-    int group, List<Part> parts, ForgottenProducers forgotten, byte[] groupTable) {
+    int group, List<PartitionCheckpoint> parts, ForgottenProducers forgotten, byte[] groupTable) {
   private static final byte VERSION = 2;
   private static final byte VERSION_OF_LONGS = 1;
   private static final int HEADER_BYTES = 1 + Integer.BYTES;
@@ -53,19 +53,20 @@ record StoreCheckpoint(
   private static final byte GROUPS = 2;
   private static final byte PRODUCERS = 3;
   private static final byte KAFKA_PRODUCERS = 4;
-  private static final Comparator<Part> ORDER =
-      Comparator.<Part, UUID>comparing(part -> part.metadata().topicId())
+  private static final Comparator<PartitionCheckpoint> ORDER =
+      Comparator.<PartitionCheckpoint, UUID>comparing(part -> part.metadata().topicId())
           .thenComparingInt(part -> part.metadata().partition());
 
   /** The state of one partition. */
-  record Part(
+  record PartitionCheckpoint(
       PartitionMetadata metadata,
       PartitionConfig config,
       LogCheckpoint log,
       PartitionProducers.Snapshot producers,
       KafkaProducers.Snapshot kafkaProducers) {
-    Part with(PartitionProducers.Snapshot newProducers, KafkaProducers.Snapshot newKafka) {
-      return new Part(metadata, config, log, newProducers, newKafka);
+    PartitionCheckpoint with(
+        PartitionProducers.Snapshot newProducers, KafkaProducers.Snapshot newKafka) {
+      return new PartitionCheckpoint(metadata, config, log, newProducers, newKafka);
     }
   }
 
@@ -74,7 +75,7 @@ record StoreCheckpoint(
    * only once. With many producers they take tens of megabytes.
    */
   byte[] toBytes() {
-    List<Part> sorted = new ArrayList<>(parts);
+    List<PartitionCheckpoint> sorted = new ArrayList<>(parts);
     sorted.sort(ORDER);
     List<Section> sections =
         new ArrayList<>(
@@ -82,7 +83,8 @@ record StoreCheckpoint(
                 new Section(PARTITIONS, out -> writePartitions(sorted, out)),
                 new Section(GROUPS, out -> out.write(groupTable)),
                 new Section(PRODUCERS, out -> writeProducers(sorted, out))));
-    List<Part> ofKafka = sorted.stream().filter(part -> !part.kafkaProducers().isEmpty()).toList();
+    List<PartitionCheckpoint> ofKafka =
+        sorted.stream().filter(part -> !part.kafkaProducers().isEmpty()).toList();
     if (!ofKafka.isEmpty() || !forgotten.kafka().isEmpty()) {
       sections.add(new Section(KAFKA_PRODUCERS, out -> writeKafkaProducers(ofKafka, out)));
     }
@@ -143,10 +145,11 @@ record StoreCheckpoint(
     }
   }
 
-  private static void writePartitions(List<Part> sorted, DataOutputStream out) throws IOException {
+  private static void writePartitions(List<PartitionCheckpoint> sorted, DataOutputStream out)
+      throws IOException {
     out.writeInt(sorted.size());
     ByteBuffer config = ByteBuffer.allocate(DataEntry.CONFIG_BYTES);
-    for (Part part : sorted) {
+    for (PartitionCheckpoint part : sorted) {
       PartitionMetadata metadata = part.metadata();
       writeTopicId(out, metadata.topicId());
       out.writeUTF(metadata.topicName());
@@ -158,23 +161,24 @@ record StoreCheckpoint(
     }
   }
 
-  private void writeProducers(List<Part> sorted, DataOutputStream out) throws IOException {
+  private void writeProducers(List<PartitionCheckpoint> sorted, DataOutputStream out)
+      throws IOException {
     forgotten.http().writeTo(out);
-    List<Part> remembering =
+    List<PartitionCheckpoint> remembering =
         sorted.stream().filter(part -> !part.producers().windows().isEmpty()).toList();
     out.writeInt(remembering.size());
-    for (Part part : remembering) {
+    for (PartitionCheckpoint part : remembering) {
       writeTopicId(out, part.metadata().topicId());
       out.writeInt(part.metadata().partition());
       part.producers().writeTo(out);
     }
   }
 
-  private void writeKafkaProducers(List<Part> remembering, DataOutputStream out)
+  private void writeKafkaProducers(List<PartitionCheckpoint> remembering, DataOutputStream out)
       throws IOException {
     forgotten.kafka().writeTo(out);
     out.writeInt(remembering.size());
-    for (Part part : remembering) {
+    for (PartitionCheckpoint part : remembering) {
       writeTopicId(out, part.metadata().topicId());
       out.writeInt(part.metadata().partition());
       part.kafkaProducers().writeTo(out);
@@ -188,7 +192,7 @@ record StoreCheckpoint(
 
   /** Reads the bytes that {@link #toBytes} returned on any replica of the group. */
   static StoreCheckpoint read(int group, byte[] bytes) throws IOException {
-    List<Part> parts = List.of();
+    List<PartitionCheckpoint> parts = List.of();
     byte[] groupTable = new byte[0];
     ForgottenProducers forgotten = new ForgottenProducers();
     Map<PartitionId, PartitionProducers.Snapshot> producers = Map.of();
@@ -221,8 +225,8 @@ record StoreCheckpoint(
         default -> throw new CorruptEntryException("checkpoint of a newer version: tag=" + tag);
       }
     }
-    List<Part> whole = new ArrayList<>(parts.size());
-    for (Part part : parts) {
+    List<PartitionCheckpoint> whole = new ArrayList<>(parts.size());
+    for (PartitionCheckpoint part : parts) {
       PartitionId id = new PartitionId(part.metadata().topicId(), part.metadata().partition());
       whole.add(
           part.with(
@@ -242,7 +246,7 @@ record StoreCheckpoint(
 
   private static Map<PartitionId, PartitionProducers.Snapshot> readProducers(
       DataInputStream in, int version) throws IOException {
-    ProducerMemory.Share forReading = ProducerMemory.unlimited().open();
+    ProducerMemory.StoreMemory forReading = ProducerMemory.unlimited().open();
     PartitionProducers.Snapshot.WindowReader reader =
         version == VERSION_OF_LONGS
             ? each -> SequenceWindow.Snapshot.readFromV1(each, forReading)
@@ -267,9 +271,10 @@ record StoreCheckpoint(
     return producers;
   }
 
-  private static List<Part> readPartitions(int group, DataInputStream in) throws IOException {
+  private static List<PartitionCheckpoint> readPartitions(int group, DataInputStream in)
+      throws IOException {
     int count = in.readInt();
-    List<Part> parts = new ArrayList<>();
+    List<PartitionCheckpoint> parts = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       UUID topicId = new UUID(in.readLong(), in.readLong());
       String topicName = in.readUTF();
@@ -278,7 +283,7 @@ record StoreCheckpoint(
       byte[] config = new byte[DataEntry.CONFIG_BYTES];
       in.readFully(config);
       parts.add(
-          new Part(
+          new PartitionCheckpoint(
               new PartitionMetadata(topicId, topicName, partition, group, incarnation),
               DataEntry.readConfig(ByteBuffer.wrap(config)),
               LogCheckpoint.readFrom(in),

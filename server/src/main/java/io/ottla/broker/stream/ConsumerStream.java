@@ -8,11 +8,12 @@ import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.coordinate.ConsumerLookup.FoundConsumer;
 import io.ottla.broker.coordinate.CoordinatorRunner;
 import io.ottla.broker.poll.MemberPoll;
-import io.ottla.broker.poll.MemberPoll.Given;
+import io.ottla.broker.poll.MemberPoll.PollDelivery;
 import io.ottla.broker.poll.PollResult;
 import io.ottla.broker.poll.PollingConsumers.Polling;
 import io.ottla.broker.read.BatchReader;
 import io.ottla.broker.read.ReadLimits;
+import io.ottla.broker.stream.EventStream.StreamPart;
 import io.ottla.groups.GroupRequest;
 import io.ottla.groups.PollStanding;
 import io.ottla.groups.cursor.Cursor;
@@ -81,7 +82,7 @@ final class ConsumerStream implements EventStream {
    *
    * @param sentThen the last cursor that the reader had been sent at that time
    */
-  private record LettingGo(long toldAtNanos, Optional<StreamCommits.Sent> sentThen) {}
+  private record LettingGo(long toldAtNanos, Optional<StreamCommits.SentCursor> sentThen) {}
 
   private ConsumerStream(
       Polling polling,
@@ -90,7 +91,7 @@ final class ConsumerStream implements EventStream {
       ReadLimits limits,
       StreamPace pace,
       MemberPoll begun) {
-    var settings = StreamCommits.Settings.of(begun.subscription(), polling.poll());
+    var settings = StreamCommits.CommitSettings.of(begun.subscription(), polling.poll());
     this.found = polling.found();
     this.runner = runner;
     this.batches = batches;
@@ -132,7 +133,7 @@ final class ConsumerStream implements EventStream {
   }
 
   @Override
-  public Answer<Part> next(Duration maxWait) throws InterruptedException {
+  public Answer<StreamPart> next(Duration maxWait) throws InterruptedException {
     long startNanos = System.nanoTime();
     noteSent();
     if (mayGather) {
@@ -141,10 +142,10 @@ final class ConsumerStream implements EventStream {
     while (true) {
       Duration left = maxWait.minusNanos(System.nanoTime() - startNanos);
       switch (step(left)) {
-        case Answer.Ok<Given>(Given given) -> {
+        case Answer.Ok<PollDelivery>(PollDelivery given) -> {
           reached = Optional.of(given.delivered().cursor());
           PollResult result = given.result();
-          Part part = new Part(result.records(), result.ids(), result.skipped());
+          StreamPart part = new StreamPart(result.records(), result.ids(), result.skipped());
           if (!part.isEmpty()) {
             hasGiven = true;
             mayGather = !given.isFull();
@@ -156,12 +157,12 @@ final class ConsumerStream implements EventStream {
           }
           noteSent();
         }
-        case Answer.Refused<Given>(Refusal refusal) -> {
+        case Answer.Refused<PollDelivery>(Refusal refusal) -> {
           if (!refusal.code().retriable()) {
             return Answer.refused(refusal);
           }
           if (ended || !left.isPositive()) {
-            return Answer.ok(new Part(List.of(), new FixedIds(reachedText()), List.of()));
+            return Answer.ok(new StreamPart(List.of(), new FixedIds(reachedText()), List.of()));
           }
           poll.awaitOnce(RETRY_PAUSE);
         }
@@ -184,7 +185,7 @@ final class ConsumerStream implements EventStream {
   }
 
   /** Looks for events once. If there are none, waits and looks again. */
-  private Answer<Given> step(Duration leftWait) throws InterruptedException {
+  private Answer<PollDelivery> step(Duration leftWait) throws InterruptedException {
     PollStanding standing = poll.standing();
     if (standing == PollStanding.SUPERSEDED) {
       return Answer.refused(
@@ -209,8 +210,8 @@ final class ConsumerStream implements EventStream {
           shortest(shortest(leftWait, signOfLife), shortest(commits.untilDue(), untilLetGo())));
       poll.look();
     }
-    Answer<Given> answer = poll.deliver();
-    if (answer instanceof Answer.Ok<Given>(Given given)) {
+    Answer<PollDelivery> answer = poll.deliver();
+    if (answer instanceof Answer.Ok<PollDelivery>(PollDelivery given)) {
       if (given.delivered().membership().revoking().isEmpty()) {
         lettingGo = null;
       } else if (lettingGo == null) {

@@ -2,17 +2,17 @@ package io.ottla.broker.stream;
 
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.poll.EventIds;
+import io.ottla.broker.poll.PollResult.NamedPartition;
 import io.ottla.broker.poll.PollResult.PartitionRecords;
 import io.ottla.broker.poll.PollResult.Skipped;
-import io.ottla.broker.poll.PollResult.TopicPartition;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * An endless stream of events. At most one {@link Part} is read but not taken, which bounds the
- * cost of a reader that stalls. One owner at a time; any thread may {@link #end} the stream.
+ * An endless stream of events. At most one {@link StreamPart} is read but not taken, which bounds
+ * the cost of a reader that stalls. One owner at a time; any thread may {@link #end} the stream.
  */
 public interface EventStream extends AutoCloseable {
   /**
@@ -22,13 +22,13 @@ public interface EventStream extends AutoCloseable {
    * @param ids the names of the places along the records
    * @param beyondEnd present if the stream was to begin beyond the partition's end
    */
-  record Part(
+  record StreamPart(
       List<PartitionRecords> records,
       EventIds ids,
       List<Skipped> skipped,
       Optional<BeyondEnd> beyondEnd) {
     /** Creates a part of a stream that did not begin beyond the partition's end. */
-    public Part(List<PartitionRecords> records, EventIds ids, List<Skipped> skipped) {
+    public StreamPart(List<PartitionRecords> records, EventIds ids, List<Skipped> skipped) {
       this(records, ids, skipped, Optional.empty());
     }
 
@@ -44,7 +44,7 @@ public interface EventStream extends AutoCloseable {
    *
    * @param endOffset the next offset that the partition will give
    */
-  record BeyondEnd(TopicPartition partition, long offset, long endOffset) {}
+  record BeyondEnd(NamedPartition partition, long offset, long endOffset) {}
 
   /** Returns the id of the consumer that reads; empty if there is no consumer. */
   OptionalLong consumerId();
@@ -60,7 +60,7 @@ public interface EventStream extends AutoCloseable {
    * of this method must have passed on the part before. Temporary failures, such as a change of
    * leaders, are waited out. A refusal ends the stream.
    */
-  Answer<Part> next(Duration maxWait) throws InterruptedException;
+  Answer<StreamPart> next(Duration maxWait) throws InterruptedException;
 
   /** Ends a wait for the next events, because nobody reads the stream any more. */
   void end();

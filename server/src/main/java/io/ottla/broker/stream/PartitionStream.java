@@ -9,6 +9,7 @@ import io.ottla.broker.fetch.PartitionTail;
 import io.ottla.broker.poll.EventIds;
 import io.ottla.broker.poll.PollResult;
 import io.ottla.broker.poll.PollResult.PartitionRecords;
+import io.ottla.broker.stream.EventStream.StreamPart;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -26,7 +27,7 @@ final class PartitionStream implements EventStream {
    */
   private boolean mayGather;
 
-  private Part before = new Part(List.of(), new FixedIds(new byte[0]), List.of());
+  private StreamPart before = new StreamPart(List.of(), new FixedIds(new byte[0]), List.of());
   private boolean hasSaidBeyondEnd;
   private volatile boolean ended;
 
@@ -59,7 +60,7 @@ final class PartitionStream implements EventStream {
   }
 
   @Override
-  public Answer<Part> next(Duration maxWait) throws InterruptedException {
+  public Answer<StreamPart> next(Duration maxWait) throws InterruptedException {
     long startNanos = System.nanoTime();
     if (mayGather) {
       pace.await(givenNanos);
@@ -83,16 +84,16 @@ final class PartitionStream implements EventStream {
     }
   }
 
-  private Part part(FetchResult result) {
+  private StreamPart part(FetchResult result) {
     long at = result.runs().isEmpty() ? result.nextOffset() : result.startOffset();
     OffsetIds ids = new OffsetIds(at);
-    before = new Part(List.of(), new FixedIds(ids.after(0, result.nextOffset())), List.of());
-    var partition = new PollResult.TopicPartition(result.topic(), result.partition());
+    before = new StreamPart(List.of(), new FixedIds(ids.after(0, result.nextOffset())), List.of());
+    var partition = new PollResult.NamedPartition(result.topic(), result.partition());
     if (result.runs().isEmpty()) {
       boolean isNews = result.isBeyondEnd() && !hasSaidBeyondEnd;
       hasSaidBeyondEnd = result.isBeyondEnd();
       return isNews
-          ? new Part(
+          ? new StreamPart(
               List.of(),
               before.ids(),
               List.of(),
@@ -102,7 +103,7 @@ final class PartitionStream implements EventStream {
     mayGather = result.nextOffset() >= result.endOffset();
     givenNanos = System.nanoTime();
     pace.given(givenNanos);
-    return new Part(List.of(new PartitionRecords(partition, result.runs())), ids, List.of());
+    return new StreamPart(List.of(new PartitionRecords(partition, result.runs())), ids, List.of());
   }
 
   @Override

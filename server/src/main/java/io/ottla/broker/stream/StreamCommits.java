@@ -32,19 +32,19 @@ final class StreamCommits {
 
   private final FoundConsumer found;
   private final CoordinatorRunner runner;
-  private final Settings settings;
+  private final CommitSettings settings;
   private final AtomicBoolean underWay = new AtomicBoolean();
 
   private StreamReader reader = StreamReader.PROMPT;
 
   /** The last cursor that the reader was sent; null at first. */
-  private @Nullable Sent sent;
+  private @Nullable SentCursor sent;
 
   /**
    * The cursor that was last sent when the interval began. It is committed when the interval is
    * over; null while there is none.
    */
-  private @Nullable Sent candidate;
+  private @Nullable SentCursor candidate;
 
   private long candidateSinceNanos;
 
@@ -59,7 +59,7 @@ final class StreamCommits {
    *
    * @param bytes the reader's {@link StreamReader#sentBytes} after the cursor
    */
-  record Sent(Cursor cursor, long bytes) {}
+  record SentCursor(Cursor cursor, long bytes) {}
 
   /**
    * The settings of a stream's commits.
@@ -67,10 +67,10 @@ final class StreamCommits {
    * @param interval the time between two commits, and the least distance of a commit behind the
    *     sent events
    */
-  record Settings(boolean enabled, Duration interval, Duration sessionTimeout) {
-    static Settings of(Optional<Subscription> subscription, GroupRequest.Poll asked) {
+  record CommitSettings(boolean enabled, Duration interval, Duration sessionTimeout) {
+    static CommitSettings of(Optional<Subscription> subscription, GroupRequest.Poll asked) {
       boolean subscribed = subscription.map(Subscription::autoCommit).orElse(true);
-      return new Settings(
+      return new CommitSettings(
           asked.autoCommit().orElse(subscribed),
           Duration.ofMillis(asked.autoCommitIntervalMs()),
           Duration.ofMillis(
@@ -80,7 +80,7 @@ final class StreamCommits {
     }
   }
 
-  StreamCommits(FoundConsumer found, CoordinatorRunner runner, Settings settings) {
+  StreamCommits(FoundConsumer found, CoordinatorRunner runner, CommitSettings settings) {
     this.found = found;
     this.runner = runner;
     this.settings = settings;
@@ -99,7 +99,7 @@ final class StreamCommits {
   /** Notes that everything up to the cursor was sent. */
   void sent(Cursor cursor) {
     if (sent == null || !cursor.equals(sent.cursor())) {
-      sent = new Sent(cursor, reader.sentBytes());
+      sent = new SentCursor(cursor, reader.sentBytes());
       if (candidate == null) {
         begin();
       }
@@ -132,7 +132,7 @@ final class StreamCommits {
    * up to it.
    */
   void commitIfDue() {
-    Sent then = candidate;
+    SentCursor then = candidate;
     if (then == null || !untilDue().isZero()) {
       return;
     }
@@ -162,7 +162,7 @@ final class StreamCommits {
   }
 
   /** Returns the last cursor that the reader was sent. */
-  Optional<Sent> sent() {
+  Optional<SentCursor> sent() {
     return Optional.ofNullable(sent);
   }
 
@@ -188,7 +188,7 @@ final class StreamCommits {
    * to release them. Does nothing if that was less than an interval ago, or if the reader has not
    * read up to the cursor.
    */
-  void commitBeforeLettingGo(Optional<Sent> sentThen, long toldAtNanos) {
+  void commitBeforeLettingGo(Optional<SentCursor> sentThen, long toldAtNanos) {
     boolean isOld = System.nanoTime() - toldAtNanos >= settings.interval().toNanos();
     if (settings.enabled() && isOld) {
       sentThen

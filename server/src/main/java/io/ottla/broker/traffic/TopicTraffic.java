@@ -14,15 +14,15 @@ public final class TopicTraffic {
   /** The largest number of topics that have counts of their own. */
   public static final int MOST_TOPICS = 1_000;
 
-  private final Map<UUID, Counts> topics = new ConcurrentHashMap<>();
-  private final Counts others = new Counts();
+  private final Map<UUID, TrafficCounts> topics = new ConcurrentHashMap<>();
+  private final TrafficCounts others = new TrafficCounts();
 
   /** The counts of one topic, or of several together. Thread-safe. */
-  public static final class Counts {
+  public static final class TrafficCounts {
     private final LongAdder events = new LongAdder();
     private final LongAdder bytes = new LongAdder();
 
-    private Counts() {}
+    private TrafficCounts() {}
 
     private void add(long moreEvents, long moreBytes) {
       events.add(moreEvents);
@@ -42,13 +42,13 @@ public final class TopicTraffic {
 
   /** Adds events of a topic. */
   public void add(UUID topicId, long events, long bytes) {
-    Counts counts = topics.get(topicId);
+    TrafficCounts counts = topics.get(topicId);
     (counts == null ? begin(topicId) : counts).add(events, bytes);
   }
 
-  private Counts begin(UUID topicId) {
+  private TrafficCounts begin(UUID topicId) {
     return topics.size() < MOST_TOPICS
-        ? topics.computeIfAbsent(topicId, _ -> new Counts())
+        ? topics.computeIfAbsent(topicId, _ -> new TrafficCounts())
         : others;
   }
 
@@ -58,12 +58,12 @@ public final class TopicTraffic {
   }
 
   /** Returns the counts by topic. The counts go on, but no topic is added. */
-  public Map<UUID, Counts> topics() {
+  public Map<UUID, TrafficCounts> topics() {
     return Map.copyOf(topics);
   }
 
   /** Returns the counts of all topics that have none of their own. */
-  public Counts others() {
+  public TrafficCounts others() {
     return others;
   }
 }

@@ -41,7 +41,7 @@ final class CompactionPass {
   private final long segmentBytes;
   private final PartitionReader reader;
   private final Compression compression;
-  private final Limits limits;
+  private final PassLimits limits;
   private final Predicate<DataCommand.Compact> submit;
   private final LatestOffsets latest;
 
@@ -55,7 +55,7 @@ final class CompactionPass {
    * @param tombstoneRetentionMs the least time, in milliseconds, for which tombstones stay
    * @param memoryBytes the most memory, in bytes, for the latest offsets
    */
-  record Limits(LongUnaryOperator ageMs, long tombstoneRetentionMs, int memoryBytes) {}
+  record PassLimits(LongUnaryOperator ageMs, long tombstoneRetentionMs, int memoryBytes) {}
 
   /**
    * Creates a pass that has not started.
@@ -69,7 +69,7 @@ final class CompactionPass {
       long segmentBytes,
       PartitionReader reader,
       Compression compression,
-      Limits limits,
+      PassLimits limits,
       Predicate<DataCommand.Compact> submit) {
     this.id = id;
     this.segmentBytes = segmentBytes;

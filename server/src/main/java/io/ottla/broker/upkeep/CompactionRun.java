@@ -20,7 +20,7 @@ final class CompactionRun {
 
   private final long firstBaseOffset;
   private final long maxBytes;
-  private final CompactionPass.Limits limits;
+  private final CompactionPass.PassLimits limits;
   private final long age;
   private final KeptOffsets.Builder kept;
   private long nextOffset;
@@ -42,7 +42,7 @@ final class CompactionRun {
    * @param first the first segment of the run
    * @param maxBytes the most bytes that several segments may have together
    */
-  CompactionRun(SegmentSummary first, long maxBytes, CompactionPass.Limits limits) {
+  CompactionRun(SegmentSummary first, long maxBytes, CompactionPass.PassLimits limits) {
     this.segment = first;
     this.firstBaseOffset = first.baseOffset();
     this.maxBytes = maxBytes;

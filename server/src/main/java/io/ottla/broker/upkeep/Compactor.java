@@ -128,7 +128,7 @@ public final class Compactor implements AutoCloseable {
     Clean before = clean.get(id);
     long cleanOffset = before == null || before.term() != term ? 0 : before.offset();
     var limits =
-        new CompactionPass.Limits(clock::ageMs, tombstoneRetention.toMillis(), MEMORY_BYTES);
+        new CompactionPass.PassLimits(clock::ageMs, tombstoneRetention.toMillis(), MEMORY_BYTES);
     var pass =
         new CompactionPass(
             id,

@@ -48,7 +48,7 @@ public final class Scrubber implements AutoCloseable {
   private long roundAtNanos = System.nanoTime() - ROUND_NANOS;
   private long retriedAtNanos = System.nanoTime() - RETRY_NANOS;
   private int passedOver;
-  private volatile Counts counts = new Counts(0, 0, 0, 0);
+  private volatile ScrubCounts counts = new ScrubCounts(0, 0, 0, 0);
 
   /**
    * The totals since the scrubber was created. Immutable.
@@ -59,7 +59,7 @@ public final class Scrubber implements AutoCloseable {
    *     in a later round
    * @param repaired the ranges that were repaired
    */
-  record Counts(long rounds, long bytes, long damaged, long repaired) {}
+  record ScrubCounts(long rounds, long bytes, long damaged, long repaired) {}
 
   /**
    * Creates a scrubber that has not started.
@@ -83,7 +83,7 @@ public final class Scrubber implements AutoCloseable {
     task.start(Thread.ofPlatform().daemon());
   }
 
-  Counts counts() {
+  ScrubCounts counts() {
     return counts;
   }
 
@@ -139,8 +139,9 @@ public final class Scrubber implements AutoCloseable {
     toDo.remove();
     next = Optional.empty();
     if (toDo.isEmpty()) {
-      Counts before = counts;
-      counts = new Counts(before.rounds() + 1, before.bytes(), before.damaged(), before.repaired());
+      ScrubCounts before = counts;
+      counts =
+          new ScrubCounts(before.rounds() + 1, before.bytes(), before.damaged(), before.repaired());
     }
   }
 
@@ -168,9 +169,9 @@ public final class Scrubber implements AutoCloseable {
   }
 
   private void count(long bytes, int damaged, int repaired) {
-    Counts before = counts;
+    ScrubCounts before = counts;
     counts =
-        new Counts(
+        new ScrubCounts(
             before.rounds(),
             before.bytes() + bytes,
             before.damaged() + damaged,

@@ -37,7 +37,7 @@ public final class Upkeep implements AutoCloseable {
    * @param tombstoneRetention the least time for which compaction leaves a tombstone
    * @param scrubPace the pace that the scrubbers of all clusters share
    */
-  public record Pace(
+  public record UpkeepPace(
       Duration retentionInterval,
       Duration compactionInterval,
       Duration tombstoneRetention,
@@ -61,7 +61,7 @@ public final class Upkeep implements AutoCloseable {
   public Upkeep(
       ServingCluster cluster,
       GuardedClock clock,
-      Pace pace,
+      UpkeepPace pace,
       Producers producers,
       PartitionHolds holds,
       Supplier<Collection<PartitionStore>> stores) {
@@ -110,7 +110,7 @@ public final class Upkeep implements AutoCloseable {
 
   /** Returns the work that the tasks have done so far. */
   public UpkeepCounts counts() {
-    Scrubber.Counts scrubbed = scrubber.counts();
+    Scrubber.ScrubCounts scrubbed = scrubber.counts();
     return new UpkeepCounts(
         sweeper.expiredRecords(),
         compactor.compactions(),

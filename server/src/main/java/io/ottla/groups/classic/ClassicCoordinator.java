@@ -1,6 +1,6 @@
 package io.ottla.groups.classic;
 
-import io.ottla.groups.classic.ClassicReply.Done;
+import io.ottla.groups.classic.ClassicReply.Acknowledged;
 import io.ottla.groups.classic.ClassicReply.Joined;
 import io.ottla.groups.classic.ClassicReply.Left;
 import io.ottla.groups.classic.ClassicReply.Ready;
@@ -10,10 +10,10 @@ import io.ottla.groups.classic.ClassicReply.Ticket;
 import io.ottla.groups.classic.ClassicReply.Waiting;
 import io.ottla.groups.decision.Decision;
 import io.ottla.groups.decision.Draft;
+import io.ottla.groups.decision.ExistingTopics;
 import io.ottla.groups.decision.GroupRoom;
 import io.ottla.groups.decision.Memberships;
 import io.ottla.groups.decision.Overlay;
-import io.ottla.groups.decision.Topics;
 import io.ottla.groups.decision.UnusedGroups;
 import io.ottla.groups.state.CommittedOffset;
 import io.ottla.groups.state.Group;
@@ -67,7 +67,7 @@ public final class ClassicCoordinator {
 
   /** Joins a group. Waits until all members have joined. */
   public Decision<ClassicReply<Joined>> join(
-      ClassicRequest.Join request, Topics topics, long nowMs) {
+      ClassicRequest.Join request, ExistingTopics topics, long nowMs) {
     Draft draft = groups.draft(request.group());
     if (isActiveElsewhere(draft.group())) {
       return refused(ClassicRefusal.INCONSISTENT_PROTOCOL);
@@ -82,7 +82,7 @@ public final class ClassicCoordinator {
   }
 
   /** Answers a member that waits to join. */
-  public Decision<ClassicReply<Joined>> joined(Ticket ticket, Topics topics, long nowMs) {
+  public Decision<ClassicReply<Joined>> joined(Ticket ticket, ExistingTopics topics, long nowMs) {
     Draft draft = groups.draft(ticket.group());
     ClassicGroup group = group(draft.group(), nowMs);
     group.advance(nowMs);
@@ -91,7 +91,7 @@ public final class ClassicCoordinator {
 
   /** Asks for a member's assignment. Waits until the leader has shared out the partitions. */
   public Decision<ClassicReply<Synced>> sync(
-      ClassicRequest.Sync request, Topics topics, long nowMs) {
+      ClassicRequest.Sync request, ExistingTopics topics, long nowMs) {
     Draft draft = groups.draft(request.group());
     ClassicGroup group = group(draft.group(), nowMs);
     group.advance(nowMs);
@@ -112,7 +112,7 @@ public final class ClassicCoordinator {
   }
 
   /** Answers a member that waits for its assignment. */
-  public Decision<ClassicReply<Synced>> synced(Ticket ticket, Topics topics, long nowMs) {
+  public Decision<ClassicReply<Synced>> synced(Ticket ticket, ExistingTopics topics, long nowMs) {
     Draft draft = groups.draft(ticket.group());
     ClassicGroup group = group(draft.group(), nowMs);
     group.advance(nowMs);
@@ -120,8 +120,8 @@ public final class ClassicCoordinator {
   }
 
   /** Keeps a member's session alive, and tells the member if it has to join again. */
-  public Decision<ClassicReply<Done>> heartbeat(
-      ClassicRequest.Heartbeat request, Topics topics, long nowMs) {
+  public Decision<ClassicReply<Acknowledged>> heartbeat(
+      ClassicRequest.Heartbeat request, ExistingTopics topics, long nowMs) {
     Draft draft = groups.draft(request.group());
     ClassicGroup group = group(draft.group(), nowMs);
     group.advance(nowMs);
@@ -130,7 +130,7 @@ public final class ClassicCoordinator {
 
   /** Removes members, each with a result of its own. */
   public Decision<ClassicReply<Left>> leave(
-      ClassicRequest.Leave request, Topics topics, long nowMs) {
+      ClassicRequest.Leave request, ExistingTopics topics, long nowMs) {
     Draft draft = groups.draft(request.group());
     ClassicGroup group = group(draft.group(), nowMs);
     group.advance(nowMs);
@@ -143,8 +143,8 @@ public final class ClassicCoordinator {
    * Commits offsets, higher or lower. Somebody who is no member may commit only while the group has
    * no active members, whatever its protocol is. This creates the group if it does not exist.
    */
-  public Decision<ClassicReply<Done>> commit(
-      ClassicRequest.Commit request, Topics topics, long nowMs) {
+  public Decision<ClassicReply<Acknowledged>> commit(
+      ClassicRequest.Commit request, ExistingTopics topics, long nowMs) {
     Draft draft = groups.draft(request.group());
     ClassicGroup group = group(draft.group(), nowMs);
     group.advance(nowMs);
@@ -174,7 +174,7 @@ public final class ClassicCoordinator {
             topics,
             nowMs,
             ClassicReply.refused(ClassicRefusal.GROUP_FULL))
-        : decide(draft, group, topics, nowMs, new Ready<>(new Done()));
+        : decide(draft, group, topics, nowMs, new Ready<>(new Acknowledged()));
   }
 
   private static List<GroupRecord> records(ClassicRequest.Commit request) {
@@ -275,7 +275,7 @@ public final class ClassicCoordinator {
    *
    * @param ageMs gives the age of a time in the log, as far as that time is trusted
    */
-  public Decision<Done> tick(Topics topics, long nowMs, LongUnaryOperator ageMs) {
+  public Decision<Acknowledged> tick(ExistingTopics topics, long nowMs, LongUnaryOperator ageMs) {
     List<GroupRecord> records = new ArrayList<>();
     long sequence = 0;
     boolean sweeps = nowMs - sweptAtMs > SWEEP_EVERY_MS || sweptAtMs == Long.MIN_VALUE;
@@ -296,11 +296,11 @@ public final class ClassicCoordinator {
       if (sweeps) {
         UnusedGroups.forget(draft, group.isUnused(), topics, nowMs, ageMs);
       }
-      Decision<Done> decision = decide(draft, group, topics, nowMs, new Done());
+      Decision<Acknowledged> decision = decide(draft, group, topics, nowMs, new Acknowledged());
       records.addAll(decision.records());
       sequence = Math.max(sequence, decision.records().isEmpty() ? 0 : decision.sequence());
     }
-    return new Decision<>(records, sequence, new Decision.Granted<>(new Done()));
+    return new Decision<>(records, sequence, new Decision.Granted<>(new Acknowledged()));
   }
 
   /** Returns the waiting members whose answers have changed since the last call. */
@@ -333,7 +333,7 @@ public final class ClassicCoordinator {
 
   /** Records what has changed in the group. An answer waits for all that is decided about it. */
   private <T> Decision<T> decide(
-      Draft draft, ClassicGroup group, Topics topics, long nowMs, T value) {
+      Draft draft, ClassicGroup group, ExistingTopics topics, long nowMs, T value) {
     group.check();
     woken.addAll(group.takeWoken());
     boolean isClassic = ClassicRecords.isClassic(draft.group()) || !group.members().isEmpty();

@@ -11,7 +11,7 @@ import java.util.Optional;
  * @param protocolName the protocol of its generation; empty if there is none
  */
 public record ClassicDescription(
-    Phase phase, String protocolType, String protocolName, List<MemberDescription> members) {
+    Phase phase, String protocolType, String protocolName, List<DescribedMember> members) {
   public ClassicDescription {
     members = List.copyOf(members);
   }
@@ -34,7 +34,7 @@ public record ClassicDescription(
    * @param metadata what it said about the group's protocol
    * @param assignment what the leader has given it
    */
-  public record MemberDescription(
+  public record DescribedMember(
       String memberId,
       Optional<String> instanceId,
       String clientId,
@@ -50,7 +50,7 @@ public record ClassicDescription(
         group.members().stream()
             .map(
                 member ->
-                    new MemberDescription(
+                    new DescribedMember(
                         member.id(),
                         member.instanceId(),
                         member.client().clientId(),

@@ -1,15 +1,15 @@
 package io.ottla.groups.classic;
 
 import io.ottla.groups.classic.ClassicDescription.Phase;
-import io.ottla.groups.classic.ClassicMember.Wait;
-import io.ottla.groups.classic.ClassicReply.Done;
+import io.ottla.groups.classic.ClassicMember.AwaitedAnswer;
+import io.ottla.groups.classic.ClassicReply.Acknowledged;
 import io.ottla.groups.classic.ClassicReply.Joined;
 import io.ottla.groups.classic.ClassicReply.Ready;
 import io.ottla.groups.classic.ClassicReply.Synced;
 import io.ottla.groups.classic.ClassicReply.Ticket;
 import io.ottla.groups.classic.ClassicReply.Waiting;
 import io.ottla.groups.classic.ClassicRequest.Assignment;
-import io.ottla.groups.classic.ClassicRequest.Caller;
+import io.ottla.groups.classic.ClassicRequest.RequestingMember;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -176,7 +176,7 @@ final class ClassicGroup {
   }
 
   /** Returns a refusal if the caller is not a member of this generation. */
-  Optional<ClassicRefusal> refusal(Caller caller, int ofGeneration) {
+  Optional<ClassicRefusal> refusal(RequestingMember caller, int ofGeneration) {
     return members
         .refusal(caller)
         .or(
@@ -188,7 +188,7 @@ final class ClassicGroup {
 
   /** Lets a member in, or lets it join again. The request must not be {@link #refusal refused}. */
   ClassicReply<Joined> join(ClassicRequest.Join request, long nowMs) {
-    Caller caller = request.caller();
+    RequestingMember caller = request.caller();
     Optional<ClassicMember> known = member(caller.memberId());
     Optional<ClassicMember> former = caller.instanceId().flatMap(members::ofInstance);
     if (known.isPresent()) {
@@ -206,7 +206,7 @@ final class ClassicGroup {
   }
 
   private ClassicMember newMember(ClassicRequest.Join request, long nowMs) {
-    Caller caller = request.caller();
+    RequestingMember caller = request.caller();
     String id = caller.memberId().isEmpty() ? request.newMemberId() : caller.memberId();
     ClassicMember member =
         new ClassicMember(id, caller.instanceId(), request.client(), request.protocols(), nowMs);
@@ -254,7 +254,7 @@ final class ClassicGroup {
     beginJoining(nowMs);
     quiet.joins(isFirst, nowMs);
     wake(member);
-    member.waitFor(Wait.JOIN, tickets.getAsLong());
+    member.waitFor(AwaitedAnswer.JOIN, tickets.getAsLong());
     endJoining(nowMs);
     return joined(member.ticket(name));
   }
@@ -266,7 +266,7 @@ final class ClassicGroup {
       return ClassicReply.refused(refusal.get());
     }
     ClassicMember member = members.get(ticket.member().memberId());
-    return member.waitsFor(Wait.JOIN)
+    return member.waitsFor(AwaitedAnswer.JOIN)
         ? new Waiting<>(ticket, joiningMayEndMs())
         : new Ready<>(member.place().orElseGet(() -> place(member, false)));
   }
@@ -288,7 +288,7 @@ final class ClassicGroup {
     phase = Phase.JOINING;
     phaseEndsMs = nowMs + members.rebalanceTimeoutMs();
     for (ClassicMember member : members.all()) {
-      if (member.waitsFor(Wait.SYNC)) {
+      if (member.waitsFor(AwaitedAnswer.SYNC)) {
         wake(member);
         member.endWait(nowMs);
       }
@@ -328,13 +328,13 @@ final class ClassicGroup {
       leader = "";
       return;
     }
-    if (member(leader).filter(member -> member.waitsFor(Wait.JOIN)).isEmpty()) {
+    if (member(leader).filter(member -> member.waitsFor(AwaitedAnswer.JOIN)).isEmpty()) {
       leader = first.get().id();
     }
     phase = Phase.SYNCING;
     protocolName = members.commonProtocol();
     for (ClassicMember member : members.all()) {
-      if (member.waitsFor(Wait.JOIN)) {
+      if (member.waitsFor(AwaitedAnswer.JOIN)) {
         wake(member);
         member.endWait(nowMs);
         member.place(place(member, false));
@@ -366,13 +366,13 @@ final class ClassicGroup {
     ClassicMember member = members.get(request.caller().memberId());
     member.hasSynced();
     wake(member);
-    member.waitFor(Wait.SYNC, tickets.getAsLong());
+    member.waitFor(AwaitedAnswer.SYNC, tickets.getAsLong());
     if (phase == Phase.SYNCING && member.id().equals(leader)) {
       phase = Phase.STABLE;
       changed = true;
       for (ClassicMember each : members.all()) {
         each.assign(request.assignments().getOrDefault(each.id(), Assignment.NONE));
-        if (each.waitsFor(Wait.SYNC)) {
+        if (each.waitsFor(AwaitedAnswer.SYNC)) {
           wake(each);
           each.endWait(nowMs);
         }
@@ -408,27 +408,27 @@ final class ClassicGroup {
   }
 
   /** Keeps a member alive; tells it if it has to join again. */
-  ClassicReply<Done> heartbeat(ClassicRequest.Heartbeat request, long nowMs) {
+  ClassicReply<Acknowledged> heartbeat(ClassicRequest.Heartbeat request, long nowMs) {
     Optional<ClassicRefusal> refusal = refusal(request.caller(), request.generation());
     if (refusal.isEmpty()) {
       members.get(request.caller().memberId()).touch(nowMs);
     }
     return refusal.isEmpty() && phase != Phase.JOINING
-        ? new Ready<>(new Done())
+        ? new Ready<>(new Acknowledged())
         : ClassicReply.refused(refusal.orElse(ClassicRefusal.REBALANCING));
   }
 
   /** Removes a member, or an id that nobody has joined with. Returns a refusal if there is none. */
-  Optional<ClassicRefusal> leave(Caller caller, long nowMs) {
+  Optional<ClassicRefusal> leave(RequestingMember caller, long nowMs) {
     if (caller.instanceId().isEmpty() && pending.remove(caller.memberId())) {
       return Optional.empty();
     }
-    Caller named =
+    RequestingMember named =
         caller.memberId().isEmpty()
             ? caller
                 .instanceId()
                 .flatMap(members::ofInstance)
-                .map(member -> new Caller(member.id(), member.instanceId()))
+                .map(member -> new RequestingMember(member.id(), member.instanceId()))
                 .orElse(caller)
             : caller;
     Optional<ClassicRefusal> refusal = members.refusal(named);
@@ -440,7 +440,7 @@ final class ClassicGroup {
   }
 
   /** Returns a refusal if the member may not commit now; else the commit is a sign of life. */
-  Optional<ClassicRefusal> commit(Caller caller, int ofGeneration, long nowMs) {
+  Optional<ClassicRefusal> commit(RequestingMember caller, int ofGeneration, long nowMs) {
     Optional<ClassicRefusal> refusal = refusal(caller, ofGeneration);
     if (refusal.isEmpty()) {
       members.get(caller.memberId()).touch(nowMs);
@@ -460,7 +460,7 @@ final class ClassicGroup {
   }
 
   private void wake(ClassicMember member) {
-    if (!member.waitsFor(Wait.NONE)) {
+    if (!member.waitsFor(AwaitedAnswer.NONE)) {
       woken.add(member.ticket(name));
     }
   }
@@ -479,8 +479,8 @@ final class ClassicGroup {
     require(members.isEmpty() == (phase == Phase.EMPTY), "members");
     require(phase == Phase.EMPTY || phase == Phase.JOINING || members.has(leader), "leader");
     for (ClassicMember member : members.all()) {
-      require(!member.waitsFor(Wait.JOIN) || phase == Phase.JOINING, "waits to join");
-      require(!member.waitsFor(Wait.SYNC) || phase == Phase.SYNCING, "waits to sync");
+      require(!member.waitsFor(AwaitedAnswer.JOIN) || phase == Phase.JOINING, "waits to join");
+      require(!member.waitsFor(AwaitedAnswer.SYNC) || phase == Phase.SYNCING, "waits to sync");
       require(
           phase == Phase.EMPTY || phase == Phase.JOINING || member.supports(protocolName),
           "protocol");

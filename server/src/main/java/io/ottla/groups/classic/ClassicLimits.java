@@ -1,7 +1,7 @@
 package io.ottla.groups.classic;
 
 import io.ottla.groups.classic.ClassicRequest.Assignment;
-import io.ottla.groups.classic.ClassicRequest.NamedPartition;
+import io.ottla.groups.classic.ClassicRequest.CommittedPartition;
 import io.ottla.groups.classic.ClassicRequest.Protocol;
 import io.ottla.groups.decision.GroupRoom;
 import java.util.HashMap;
@@ -74,7 +74,7 @@ final class ClassicLimits {
     long named = 0;
     for (Assignment assignment : assignments.values()) {
       bytes += 3L * assignment.bytes().remaining() / 2;
-      for (NamedPartition partition : assignment.partitions()) {
+      for (CommittedPartition partition : assignment.partitions()) {
         named += PARTITION_BYTES + partition.topic().length();
       }
     }

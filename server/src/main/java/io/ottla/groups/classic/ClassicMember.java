@@ -3,9 +3,9 @@ package io.ottla.groups.classic;
 import io.ottla.groups.classic.ClassicReply.Joined;
 import io.ottla.groups.classic.ClassicReply.Ticket;
 import io.ottla.groups.classic.ClassicRequest.Assignment;
-import io.ottla.groups.classic.ClassicRequest.Caller;
-import io.ottla.groups.classic.ClassicRequest.Client;
+import io.ottla.groups.classic.ClassicRequest.JoiningClient;
 import io.ottla.groups.classic.ClassicRequest.Protocol;
+import io.ottla.groups.classic.ClassicRequest.RequestingMember;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -16,24 +16,28 @@ final class ClassicMember {
 
   private final String id;
   private final Optional<String> instanceId;
-  private Client client;
+  private JoiningClient client;
   private List<Protocol> protocols;
   private Assignment assignment = Assignment.NONE;
-  private Wait wait = Wait.NONE;
+  private AwaitedAnswer wait = AwaitedAnswer.NONE;
   private long ticket;
   private Optional<Joined> place = Optional.empty();
   private boolean owesSync;
   private long lastSeenMs;
 
   /** The answer for which a member waits. */
-  enum Wait {
+  enum AwaitedAnswer {
     NONE,
     JOIN,
     SYNC
   }
 
   ClassicMember(
-      String id, Optional<String> instanceId, Client client, List<Protocol> protocols, long nowMs) {
+      String id,
+      Optional<String> instanceId,
+      JoiningClient client,
+      List<Protocol> protocols,
+      long nowMs) {
     this.id = id;
     this.instanceId = instanceId;
     this.client = client;
@@ -49,7 +53,7 @@ final class ClassicMember {
     return instanceId;
   }
 
-  Client client() {
+  JoiningClient client() {
     return client;
   }
 
@@ -66,7 +70,7 @@ final class ClassicMember {
   }
 
   /** Replaces what the member said when it joined before. */
-  void update(Client newClient, List<Protocol> newProtocols) {
+  void update(JoiningClient newClient, List<Protocol> newProtocols) {
     client = newClient;
     protocols = newProtocols;
   }
@@ -95,28 +99,28 @@ final class ClassicMember {
 
   /** Returns the time of the member's last request. A member that waits is seen now. */
   long lastSeenMs(long nowMs) {
-    return wait == Wait.NONE ? lastSeenMs : nowMs;
+    return wait == AwaitedAnswer.NONE ? lastSeenMs : nowMs;
   }
 
   /**
    * Returns whether the member was silent for too long. A member that waits cannot say anything.
    */
   boolean isSilent(long nowMs) {
-    return wait == Wait.NONE && nowMs - lastSeenMs > client.sessionTimeoutMs();
+    return wait == AwaitedAnswer.NONE && nowMs - lastSeenMs > client.sessionTimeoutMs();
   }
 
-  boolean waitsFor(Wait one) {
+  boolean waitsFor(AwaitedAnswer one) {
     return wait == one;
   }
 
   /** Begins a wait, which ends the member's older one. */
-  void waitFor(Wait one, long number) {
+  void waitFor(AwaitedAnswer one, long number) {
     wait = one;
     ticket = number;
   }
 
   void endWait(long nowMs) {
-    wait = Wait.NONE;
+    wait = AwaitedAnswer.NONE;
     touch(nowMs);
   }
 
@@ -125,7 +129,7 @@ final class ClassicMember {
   }
 
   Ticket ticket(String group) {
-    return new Ticket(group, new Caller(id, instanceId), ticket);
+    return new Ticket(group, new RequestingMember(id, instanceId), ticket);
   }
 
   /** The member's place in the generation in which it joined last. */

@@ -1,8 +1,8 @@
 package io.ottla.groups.classic;
 
-import io.ottla.groups.classic.ClassicMember.Wait;
+import io.ottla.groups.classic.ClassicMember.AwaitedAnswer;
 import io.ottla.groups.classic.ClassicReply.Peer;
-import io.ottla.groups.classic.ClassicRequest.Caller;
+import io.ottla.groups.classic.ClassicRequest.RequestingMember;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -62,20 +62,20 @@ final class ClassicMembers {
 
   /** Removes the members that have not joined again, except for static ones. */
   void removeAbsent() {
-    byId.values().removeIf(m -> !m.waitsFor(Wait.JOIN) && m.instanceId().isEmpty());
+    byId.values().removeIf(m -> !m.waitsFor(AwaitedAnswer.JOIN) && m.instanceId().isEmpty());
   }
 
   /** Returns the member that came first of those that wait to join. */
   Optional<ClassicMember> firstJoined() {
-    return byId.values().stream().filter(member -> member.waitsFor(Wait.JOIN)).findFirst();
+    return byId.values().stream().filter(member -> member.waitsFor(AwaitedAnswer.JOIN)).findFirst();
   }
 
   boolean allJoined() {
-    return byId.values().stream().allMatch(member -> member.waitsFor(Wait.JOIN));
+    return byId.values().stream().allMatch(member -> member.waitsFor(AwaitedAnswer.JOIN));
   }
 
   /** Returns a refusal if the caller is not a member, or no longer the one of its instance id. */
-  Optional<ClassicRefusal> refusal(Caller caller) {
+  Optional<ClassicRefusal> refusal(RequestingMember caller) {
     Optional<ClassicMember> holder = caller.instanceId().flatMap(this::ofInstance);
     if (holder.isPresent() && !holder.get().id().equals(caller.memberId())) {
       return Optional.of(ClassicRefusal.FENCED_INSTANCE);

@@ -2,12 +2,12 @@ package io.ottla.groups.classic;
 
 import io.ottla.groups.classic.ClassicDescription.Phase;
 import io.ottla.groups.classic.ClassicRequest.Assignment;
-import io.ottla.groups.classic.ClassicRequest.Client;
-import io.ottla.groups.classic.ClassicRequest.NamedPartition;
+import io.ottla.groups.classic.ClassicRequest.CommittedPartition;
+import io.ottla.groups.classic.ClassicRequest.JoiningClient;
 import io.ottla.groups.classic.ClassicRequest.Protocol;
 import io.ottla.groups.decision.Draft;
-import io.ottla.groups.decision.Topics;
-import io.ottla.groups.decision.Topics.TopicLayout;
+import io.ottla.groups.decision.ExistingTopics;
+import io.ottla.groups.decision.ExistingTopics.TopicLayout;
 import io.ottla.groups.state.Group;
 import io.ottla.groups.state.GroupHeader;
 import io.ottla.groups.state.GroupRecord;
@@ -59,7 +59,7 @@ final class ClassicRecords {
   private ClassicRecords() {}
 
   /** Adds to the draft what its group lacks of the group in memory. */
-  static void write(Draft draft, ClassicGroup state, Topics topics, long nowMs) {
+  static void write(Draft draft, ClassicGroup state, ExistingTopics topics, long nowMs) {
     Group recorded = draft.group();
     List<GroupRecord> records = new ArrayList<>();
     for (String id : recorded.members().keySet()) {
@@ -82,7 +82,8 @@ final class ClassicRecords {
     draft.addAll(records);
   }
 
-  private static GroupHeader header(Group recorded, ClassicGroup state, Topics topics, long nowMs) {
+  private static GroupHeader header(
+      Group recorded, ClassicGroup state, ExistingTopics topics, long nowMs) {
     GroupHeader before = recorded.header().orElseGet(() -> GroupHeader.created(nowMs));
     long emptySinceMs = before.emptySinceMs() == 0 ? nowMs : before.emptySinceMs();
     ObjectNode metadata = JSON.createObjectNode();
@@ -103,7 +104,7 @@ final class ClassicRecords {
 
   /** Returns the group's topics as they are now, with those that its members read. */
   private static SortedMap<UUID, GroupTopic> topics(
-      Group recorded, GroupHeader before, ClassicGroup state, Topics topics) {
+      Group recorded, GroupHeader before, ClassicGroup state, ExistingTopics topics) {
     SortedMap<UUID, GroupTopic> known = new TreeMap<>(before.topics());
     known.keySet().removeIf(id -> topics.certain() && topics.withId(id).isEmpty());
     state.members().stream()
@@ -130,7 +131,7 @@ final class ClassicRecords {
   }
 
   private static Member member(
-      Group recorded, ClassicGroup state, ClassicMember member, Topics topics, long nowMs) {
+      Group recorded, ClassicGroup state, ClassicMember member, ExistingTopics topics, long nowMs) {
     ObjectNode metadata = JSON.createObjectNode();
     metadata.put("client_id", member.client().clientId()).put("host", member.client().host());
     member.instanceId().ifPresent(instance -> metadata.put("instance_id", instance));
@@ -142,7 +143,7 @@ final class ClassicRecords {
       protocols.addObject().put("name", one.name()).put("metadata", base64(one.metadata()));
     }
     SortedMap<TopicPartition, Ownership> owned = new TreeMap<>();
-    for (NamedPartition partition : member.assignment().partitions()) {
+    for (CommittedPartition partition : member.assignment().partitions()) {
       topics
           .named(partition.topic())
           .filter(layout -> partition.partition() >= 0)
@@ -199,8 +200,8 @@ final class ClassicRecords {
   private static ClassicMember member(Member recorded, long nowMs) {
     JsonNode metadata = parsed(recorded.metadata());
     Subscription subscription = recorded.subscription();
-    Client client =
-        new Client(
+    JoiningClient client =
+        new JoiningClient(
             metadata.path("client_id").stringValue(""),
             metadata.path("host").stringValue(""),
             subscription.sessionTimeoutMs(),
@@ -212,10 +213,11 @@ final class ClassicRecords {
     }
     Optional<String> instance = Optional.ofNullable(metadata.path("instance_id").stringValue(null));
     ClassicMember member = new ClassicMember(recorded.id(), instance, client, protocols, nowMs);
-    List<NamedPartition> partitions = new ArrayList<>();
+    List<CommittedPartition> partitions = new ArrayList<>();
     recorded
         .owned()
-        .forEach((p, owned) -> partitions.add(new NamedPartition(owned.topic(), p.partition())));
+        .forEach(
+            (p, owned) -> partitions.add(new CommittedPartition(owned.topic(), p.partition())));
     member.assign(new Assignment(bytes(metadata, "assignment"), partitions));
     return member;
   }

@@ -29,7 +29,7 @@ public sealed interface ClassicReply<T> {
    *
    * @param number different for all requests of a coordinator
    */
-  record Ticket(String group, ClassicRequest.Caller member, long number) {}
+  record Ticket(String group, ClassicRequest.RequestingMember member, long number) {}
 
   /**
    * A member's place in a generation.
@@ -62,7 +62,7 @@ public sealed interface ClassicReply<T> {
   record Synced(String protocolType, String protocolName, ByteBuffer assignment) {}
 
   /** The request is done; there is nothing to return. */
-  record Done() {}
+  record Acknowledged() {}
 
   /** The results of leaving, in the order of the request; empty for a member that has left. */
   record Left(List<Optional<ClassicRefusal>> results) {

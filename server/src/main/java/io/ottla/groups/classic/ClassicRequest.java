@@ -24,7 +24,7 @@ public sealed interface ClassicRequest {
    * @param memberId the id that the coordinator gave it; empty if it has none yet
    * @param instanceId the name that a static member keeps when it is restarted
    */
-  record Caller(String memberId, Optional<String> instanceId) {}
+  record RequestingMember(String memberId, Optional<String> instanceId) {}
 
   /**
    * The description that a client gives of itself when it joins.
@@ -33,7 +33,8 @@ public sealed interface ClassicRequest {
    * @param sessionTimeoutMs the time for which it may be silent
    * @param rebalanceTimeoutMs the time that it may take to join again
    */
-  record Client(String clientId, String host, long sessionTimeoutMs, long rebalanceTimeoutMs) {}
+  record JoiningClient(
+      String clientId, String host, long sessionTimeoutMs, long rebalanceTimeoutMs) {}
 
   /**
    * A way to share out partitions that a member supports.
@@ -48,7 +49,7 @@ public sealed interface ClassicRequest {
   }
 
   /** A partition by the name of its topic. */
-  record NamedPartition(String topic, int partition) {}
+  record CommittedPartition(String topic, int partition) {}
 
   /**
    * The partitions that the leader gives a member.
@@ -56,7 +57,7 @@ public sealed interface ClassicRequest {
    * @param bytes the assignment as clients understand it
    * @param partitions the partitions that it names; empty if it is not a consumer's
    */
-  record Assignment(ByteBuffer bytes, List<NamedPartition> partitions) {
+  record Assignment(ByteBuffer bytes, List<CommittedPartition> partitions) {
     /** The assignment of a member that the leader gave none. */
     public static final Assignment NONE = new Assignment(ByteBuffer.allocate(0), List.of());
 
@@ -74,10 +75,10 @@ public sealed interface ClassicRequest {
    */
   record Join(
       String group,
-      Caller caller,
+      RequestingMember caller,
       String newMemberId,
       boolean idFirst,
-      Client client,
+      JoiningClient client,
       String protocolType,
       List<Protocol> protocols)
       implements ClassicRequest {
@@ -95,7 +96,7 @@ public sealed interface ClassicRequest {
    */
   record Sync(
       String group,
-      Caller caller,
+      RequestingMember caller,
       int generation,
       Optional<String> protocolType,
       Optional<String> protocolName,
@@ -107,10 +108,11 @@ public sealed interface ClassicRequest {
   }
 
   /** Keeps the member's session alive. */
-  record Heartbeat(String group, Caller caller, int generation) implements ClassicRequest {}
+  record Heartbeat(String group, RequestingMember caller, int generation)
+      implements ClassicRequest {}
 
   /** Removes members. A caller without a member id is found by its instance id. */
-  record Leave(String group, List<Caller> callers) implements ClassicRequest {
+  record Leave(String group, List<RequestingMember> callers) implements ClassicRequest {
     public Leave {
       callers = List.copyOf(callers);
     }
@@ -123,7 +125,7 @@ public sealed interface ClassicRequest {
    */
   record Commit(
       String group,
-      Caller caller,
+      RequestingMember caller,
       int generation,
       SortedMap<TopicPartition, CommittedOffset> offsets)
       implements ClassicRequest {}

@@ -13,12 +13,12 @@ final class PendingIds {
 
   private static final int BYTES = 512;
 
-  private final Map<String, Given> ids = new HashMap<>();
+  private final Map<String, PendingId> ids = new HashMap<>();
 
-  private record Given(long atMs, long endsMs) {}
+  private record PendingId(long atMs, long endsMs) {}
 
   void add(String id, long nowMs, long lifeMs) {
-    ids.put(id, new Given(nowMs, nowMs + lifeMs));
+    ids.put(id, new PendingId(nowMs, nowMs + lifeMs));
   }
 
   boolean has(String id) {

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CursorTrail {
   private final byte[] head;
-  private final List<Step> steps = new ArrayList<>();
-  private final Map<TopicPartition, Step> byPartition = new HashMap<>();
+  private final List<CursorPart> steps = new ArrayList<>();
+  private final Map<TopicPartition, CursorPart> byPartition = new HashMap<>();
   private final ByteBuffer scratch;
 
   /** The present positions, if the cursor has so many partitions that its text is packed. */
@@ -28,11 +28,11 @@ public final class CursorTrail {
   private final Cursor start;
 
   /** A partition's part of the cursor: fixed bytes, then the next offset. */
-  private static final class Step {
+  private static final class CursorPart {
     private final byte[] fixed;
     private long nextOffset;
 
-    private Step(byte[] fixed, long nextOffset) {
+    private CursorPart(byte[] fixed, long nextOffset) {
       this.fixed = fixed;
       this.nextOffset = nextOffset;
     }
@@ -58,7 +58,7 @@ public final class CursorTrail {
       boolean isNewTopic = !partition.topicId().equals(topic);
       topic = partition.topicId();
       byte[] fixed = CursorFormat.place(start, partition, isNewTopic);
-      Step step = new Step(fixed, entry.getValue().nextOffset());
+      CursorPart step = new CursorPart(fixed, entry.getValue().nextOffset());
       steps.add(step);
       byPartition.put(partition, step);
       sizeBytes += fixed.length + CursorFormat.LONGEST_VARLONG_BYTES;
@@ -74,7 +74,7 @@ public final class CursorTrail {
       packed.computeIfPresent(partition, (_, place) -> place.at(nextOffset));
       return;
     }
-    Step step = byPartition.get(partition);
+    CursorPart step = byPartition.get(partition);
     if (step != null) {
       step.nextOffset = nextOffset;
     }
@@ -87,7 +87,7 @@ public final class CursorTrail {
     }
     scratch.clear();
     scratch.put(head);
-    for (Step step : steps) {
+    for (CursorPart step : steps) {
       scratch.put(step.fixed);
       CursorFormat.putVarlong(scratch, step.nextOffset);
     }

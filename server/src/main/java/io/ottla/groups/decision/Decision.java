@@ -11,19 +11,19 @@ import java.util.List;
  * @param sequence the answer is valid only when all decisions up to this sequence are applied; 0
  *     when it waits for nothing
  */
-public record Decision<T>(List<GroupRecord> records, long sequence, Outcome<T> outcome) {
+public record Decision<T>(List<GroupRecord> records, long sequence, Ruling<T> outcome) {
   public Decision {
     records = List.copyOf(records);
   }
 
   /** The answer of a decision. */
-  public sealed interface Outcome<T> {}
+  public sealed interface Ruling<T> {}
 
   /** A granted request, with a value. */
-  public record Granted<T>(T value) implements Outcome<T> {}
+  public record Granted<T>(T value) implements Ruling<T> {}
 
   /** A refused request; there are no records. */
-  public record Denied<T>(GroupRefusal refusal) implements Outcome<T> {}
+  public record Denied<T>(GroupRefusal refusal) implements Ruling<T> {}
 
   /** Returns the decision to refuse a request. */
   public static <T> Decision<T> denied(GroupRefusal refusal) {

@@ -29,7 +29,7 @@ public final class UnusedGroups {
    * @param ageMs gives the age of a time in the log, as far as that time is trusted
    */
   public static void forget(
-      Draft draft, boolean isUnused, Topics topics, long nowMs, LongUnaryOperator ageMs) {
+      Draft draft, boolean isUnused, ExistingTopics topics, long nowMs, LongUnaryOperator ageMs) {
     Group group = draft.group();
     if (topics.certain()) {
       List<GroupRecord> gone = new ArrayList<>();

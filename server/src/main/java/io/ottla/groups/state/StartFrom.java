@@ -1,6 +1,8 @@
 package io.ottla.groups.state;
 
-/** The position at which a group without a commit starts in a partition. Immutable. */
+/**
+ * The position at which reading starts in a partition, as for a group without a commit. Immutable.
+ */
 public sealed interface StartFrom {
   /** The first event that still exists. */
   record Earliest() implements StartFrom {}

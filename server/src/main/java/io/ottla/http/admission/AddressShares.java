@@ -1,7 +1,7 @@
 package io.ottla.http.admission;
 
 import io.ottla.access.caller.Network;
-import io.ottla.access.caller.Shares;
+import io.ottla.access.caller.OwnerCounts;
 import io.ottla.http.problem.Problem;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -16,7 +16,7 @@ public final class AddressShares {
   private final String code;
   private final String things;
   private final AddressLimit limit;
-  private final Shares<Network> shares = new Shares<>();
+  private final OwnerCounts<Network> shares = new OwnerCounts<>();
 
   /**
    * Creates a count of nothing.

@@ -3,14 +3,14 @@ package io.ottla.http.admission;
 import io.ottla.access.caller.ClientCertificates;
 import io.ottla.access.caller.Entrance;
 import io.ottla.access.caller.Meter;
+import io.ottla.access.caller.OwnerCounts;
 import io.ottla.access.caller.Principal;
 import io.ottla.access.caller.RateLimits;
-import io.ottla.access.caller.Shares;
 import io.ottla.access.right.Rights;
 import io.ottla.http.head.RequestHeaders;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
-import io.ottla.http.reply.SlowClients.Client;
+import io.ottla.http.reply.SlowClients.WatchedClient;
 import io.ottla.http.request.Permission;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
@@ -38,10 +38,10 @@ public final class Admission implements AutoCloseable {
   private static final Duration LOOK_EVERY = Duration.ofMillis(250);
 
   private final Entrance entrance;
-  private final Map<Client, Inside> inside = new ConcurrentHashMap<>();
+  private final Map<WatchedClient, Inside> inside = new ConcurrentHashMap<>();
 
   /** The requests under way of callers with limits, by the id of their credentials. */
-  private final Shares<String> underWay = new Shares<>();
+  private final OwnerCounts<String> underWay = new OwnerCounts<>();
 
   private final ScheduledExecutorService watch =
       Executors.newSingleThreadScheduledExecutor(
@@ -83,7 +83,7 @@ public final class Admission implements AutoCloseable {
    * @throws ProblemException with 401 if the credentials are missing or wrong, and with 429 if the
    *     caller may have no more requests now
    */
-  public Principal admit(RequestHeaders headers, Client client)
+  public Principal admit(RequestHeaders headers, WatchedClient client)
       throws ProblemException, InterruptedException {
     Optional<String> credentials = Credentials.of(headers);
     Inside entering =
@@ -107,7 +107,7 @@ public final class Admission implements AutoCloseable {
     return caller;
   }
 
-  private Inside withToken(String credentials, Client client)
+  private Inside withToken(String credentials, WatchedClient client)
       throws ProblemException, InterruptedException {
     Optional<Principal> known = entrance.admit(credentials);
     if (known.isEmpty()) {
@@ -117,7 +117,8 @@ public final class Admission implements AutoCloseable {
     return new Inside(known.get(), () -> entrance.isStillWelcome(known.get()));
   }
 
-  private Inside withCertificate(Client client) throws ProblemException, InterruptedException {
+  private Inside withCertificate(WatchedClient client)
+      throws ProblemException, InterruptedException {
     List<X509Certificate> chain = certificates(client);
     if (chain.isEmpty()) {
       throw refused(
@@ -138,7 +139,7 @@ public final class Admission implements AutoCloseable {
   }
 
   /** Returns the certificates with which the client has connected, its own first. */
-  private static List<X509Certificate> certificates(Client client) {
+  private static List<X509Certificate> certificates(WatchedClient client) {
     return client.connection().remotePeer().tlsCertificates().stream()
         .flatMap(Arrays::stream)
         .filter(X509Certificate.class::isInstance)
@@ -156,7 +157,7 @@ public final class Admission implements AutoCloseable {
             Map.of("retry_after_seconds", wait.plusMillis(999).toSeconds())));
   }
 
-  private Duration pause(Client client) {
+  private Duration pause(WatchedClient client) {
     return client.connection().remotePeer().address() instanceof InetSocketAddress from
             && from.getAddress() != null
         ? entrance.attempts().pauseAfterFailure(from.getAddress())
@@ -179,7 +180,7 @@ public final class Admission implements AutoCloseable {
   }
 
   /** Notes that a request is over. */
-  public void left(Client client) {
+  public void left(WatchedClient client) {
     Inside leaving = inside.remove(client);
     if (leaving != null && leaving.caller().limits().requestsAtOnce().isPresent()) {
       underWay.giveBack(leaving.caller().credentialId());

@@ -45,10 +45,10 @@ public final class ArrivingBody implements ByteSource, AutoCloseable {
    * @param patience how long a streamed body may be silent
    * @param stopping returns whether the server is stopping
    */
-  public record Context(MemoryShare memory, Duration patience, BooleanSupplier stopping) {}
+  public record BodyContext(MemoryShare memory, Duration patience, BooleanSupplier stopping) {}
 
   /** Creates a body that has not been read yet, and that nobody measures. */
-  public ArrivingBody(FramedBody framed, Context context) {
+  public ArrivingBody(FramedBody framed, BodyContext context) {
     this(framed, context, _ -> Duration.ZERO);
   }
 
@@ -57,7 +57,7 @@ public final class ArrivingBody implements ByteSource, AutoCloseable {
    *
    * @param received counts decoded bytes, and returns the time to wait before more are read
    */
-  public ArrivingBody(FramedBody framed, Context context, LongFunction<Duration> received) {
+  public ArrivingBody(FramedBody framed, BodyContext context, LongFunction<Duration> received) {
     this.received = received;
     this.framed = framed;
     this.decoded = framed;

@@ -21,7 +21,7 @@ final class Unzstd implements BodyDecoder {
   /** The size of the buffer for encoded bytes. */
   private static final long INPUT_BYTES = 128 * 1024;
 
-  private final Arriving arriving;
+  private final CompressedInput arriving;
   private final MemoryShare memory;
   private final Expansion expansion = new Expansion();
   private @Nullable ZstdInputStreamNoFinalizer decoded;
@@ -31,12 +31,12 @@ final class Unzstd implements BodyDecoder {
    * The body as a stream. It keeps the problem that ended the body, as a stream cannot throw a
    * problem.
    */
-  private final class Arriving extends InputStream {
+  private final class CompressedInput extends InputStream {
     private final ByteSource encoded;
     private @Nullable ProblemException problem;
     private boolean ended;
 
-    Arriving(ByteSource encoded) {
+    CompressedInput(ByteSource encoded) {
       this.encoded = encoded;
     }
 
@@ -61,7 +61,7 @@ final class Unzstd implements BodyDecoder {
   }
 
   Unzstd(ByteSource encoded, MemoryShare memory) {
-    this.arriving = new Arriving(encoded);
+    this.arriving = new CompressedInput(encoded);
     this.memory = memory;
   }
 

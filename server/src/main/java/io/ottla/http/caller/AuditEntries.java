@@ -1,6 +1,6 @@
 package io.ottla.http.caller;
 
-import io.ottla.http.caller.AuditEntry.Outcome;
+import io.ottla.http.caller.AuditEntry.AuditKind;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
@@ -23,17 +23,17 @@ public final class AuditEntries {
   private final Instant since = Instant.now().truncatedTo(ChronoUnit.MILLIS);
 
   /** The entries of each kind, the oldest first. Guarded by this. */
-  private final Map<Outcome, Deque<Numbered>> kept = new EnumMap<>(Outcome.class);
+  private final Map<AuditKind, Deque<NumberedEntry>> kept = new EnumMap<>(AuditKind.class);
 
   /** The number of the next entry. Guarded by this. */
   private long next;
 
   /** An entry with its place among all entries, as clocks may jump. */
-  private record Numbered(long number, AuditEntry entry) {}
+  private record NumberedEntry(long number, AuditEntry entry) {}
 
   /** Creates a list without entries. */
   public AuditEntries() {
-    for (Outcome outcome : Outcome.values()) {
+    for (AuditKind outcome : AuditKind.values()) {
       kept.put(outcome, new ArrayDeque<>());
     }
   }
@@ -45,20 +45,20 @@ public final class AuditEntries {
 
   /** Adds an entry. The oldest of its kind is forgotten if there are too many. */
   public synchronized void add(AuditEntry entry) {
-    Deque<Numbered> ofKind = kept.get(entry.outcome());
+    Deque<NumberedEntry> ofKind = kept.get(entry.outcome());
     if (ofKind.size() == MOST_OF_A_KIND) {
       ofKind.removeFirst();
     }
-    ofKind.addLast(new Numbered(next++, entry));
+    ofKind.addLast(new NumberedEntry(next++, entry));
   }
 
   /** Returns the newest entries of these kinds, at most {@code most} of them, the newest first. */
-  synchronized List<AuditEntry> newest(Set<Outcome> outcomes, int most) {
+  synchronized List<AuditEntry> newest(Set<AuditKind> outcomes, int most) {
     return outcomes.stream()
         .flatMap(outcome -> kept.get(outcome).stream())
-        .sorted(Comparator.comparingLong(Numbered::number).reversed())
+        .sorted(Comparator.comparingLong(NumberedEntry::number).reversed())
         .limit(most)
-        .map(Numbered::entry)
+        .map(NumberedEntry::entry)
         .toList();
   }
 }

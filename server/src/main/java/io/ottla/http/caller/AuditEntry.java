@@ -15,7 +15,7 @@ import java.time.Instant;
  */
 public record AuditEntry(
     Instant time,
-    Outcome outcome,
+    AuditKind outcome,
     String caller,
     String credential,
     String remote,
@@ -24,7 +24,7 @@ public record AuditEntry(
     String fields,
     int status) {
   /** The two kinds of entries. */
-  public enum Outcome {
+  public enum AuditKind {
     /** An operator or administrator has changed something, or has tried to. */
     CHANGED("changed"),
     /** The request was refused because of its caller. */
@@ -32,7 +32,7 @@ public record AuditEntry(
 
     private final String text;
 
-    Outcome(String text) {
+    AuditKind(String text) {
       this.text = text;
     }
 

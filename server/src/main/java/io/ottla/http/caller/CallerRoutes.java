@@ -6,7 +6,7 @@ import io.ottla.access.caller.Principal;
 import io.ottla.access.right.Grant;
 import io.ottla.access.right.Rights;
 import io.ottla.access.right.Role;
-import io.ottla.http.caller.AuditEntry.Outcome;
+import io.ottla.http.caller.AuditEntry.AuditKind;
 import io.ottla.http.form.Fields;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.reply.Reply;
@@ -80,12 +80,12 @@ public final class CallerRoutes {
     return Reply.json(200, new AuditJson(node, entries.since(), newest));
   }
 
-  private static Set<Outcome> outcomes(Fields fields) throws InvalidJsonException {
+  private static Set<AuditKind> outcomes(Fields fields) throws InvalidJsonException {
     Optional<String> wanted = fields.text("outcome");
     if (wanted.isEmpty()) {
-      return EnumSet.allOf(Outcome.class);
+      return EnumSet.allOf(AuditKind.class);
     }
-    return Arrays.stream(Outcome.values())
+    return Arrays.stream(AuditKind.values())
         .filter(outcome -> outcome.text().equals(wanted.get()))
         .findAny()
         .map(Set::of)

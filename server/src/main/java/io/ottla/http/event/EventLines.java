@@ -1,6 +1,6 @@
 package io.ottla.http.event;
 
-import io.ottla.broker.poll.PollResult.TopicPartition;
+import io.ottla.broker.poll.PollResult.NamedPartition;
 import io.ottla.broker.read.RecordRun;
 import io.ottla.http.form.EventJson;
 import io.ottla.http.json.JsonBuffer;
@@ -34,14 +34,14 @@ final class EventLines {
    * @param text see {@link EventJson#writeEventLine}; such lines are made for each reader, as few
    *     want them
    */
-  static EventLines of(RecordRun run, TopicPartition partition, boolean text) {
+  static EventLines of(RecordRun run, NamedPartition partition, boolean text) {
     return text || run.batch().isLarge()
         ? make(run.records(), run.from(), partition, text)
         : run.batch().form(EventLines.class, batch -> make(batch.records(), 0, partition, false));
   }
 
   private static EventLines make(
-      List<StoredRecord> records, int firstIndex, TopicPartition partition, boolean text) {
+      List<StoredRecord> records, int firstIndex, NamedPartition partition, boolean text) {
     int sizeBytes = 0;
     for (StoredRecord record : records) {
       sizeBytes +=

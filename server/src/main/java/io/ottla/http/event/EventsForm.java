@@ -43,8 +43,8 @@ enum EventsForm {
    * @param type a range such as {@code text/*}, in lower case
    * @param quality a number from 0 to 1; 0 means that the type is not wanted
    */
-  private record Range(String type, double quality) {
-    static Range of(String element) {
+  private record MediaRange(String type, double quality) {
+    static MediaRange of(String element) {
       String[] parts = element.split(";", -1);
       double quality = 1;
       for (int i = 1; i < parts.length; i++) {
@@ -53,7 +53,7 @@ enum EventsForm {
           quality = qualityOf(parameter.substring(2));
         }
       }
-      return new Range(parts[0].trim(), quality);
+      return new MediaRange(parts[0].trim(), quality);
     }
 
     private static double qualityOf(String text) {
@@ -96,16 +96,16 @@ enum EventsForm {
    */
   static EventsForm of(String accept, Fields fields) throws InvalidJsonException, ProblemException {
     boolean follow = fields.bool("follow").orElse(false);
-    List<Range> ranges = new ArrayList<>();
+    List<MediaRange> ranges = new ArrayList<>();
     for (String element : accept.toLowerCase(Locale.ROOT).split(",", -1)) {
       if (!element.isBlank()) {
-        ranges.add(Range.of(element));
+        ranges.add(MediaRange.of(element));
       }
     }
     EventsForm chosen = ranges.isEmpty() ? (follow ? LINES : JSON) : null;
-    Range best = new Range("", 0);
+    MediaRange best = new MediaRange("", 0);
     for (EventsForm form : follow ? USUAL_TO_FOLLOW : USUAL) {
-      Range range = rangeOf(form, ranges);
+      MediaRange range = rangeOf(form, ranges);
       boolean better =
           range.quality() > best.quality()
               || (range.quality() == best.quality()
@@ -128,10 +128,10 @@ enum EventsForm {
   }
 
   /** Returns the narrowest range that includes a form; a range of quality 0 if none does. */
-  private static Range rangeOf(EventsForm form, List<Range> ranges) {
-    Range closest = new Range("", 0);
+  private static MediaRange rangeOf(EventsForm form, List<MediaRange> ranges) {
+    MediaRange closest = new MediaRange("", 0);
     int closestFit = 0;
-    for (Range range : ranges) {
+    for (MediaRange range : ranges) {
       for (String name : NAMES.get(form)) {
         if (range.fit(name) > closestFit) {
           closest = range;

@@ -1,12 +1,12 @@
 package io.ottla.http.event;
 
 import io.ottla.broker.fetch.FetchRequest;
-import io.ottla.broker.fetch.StartFrom;
 import io.ottla.broker.memory.MemoryClaim;
 import io.ottla.broker.poll.PollEvents;
 import io.ottla.broker.poll.PollRequest;
-import io.ottla.broker.poll.PollResult.TopicPartition;
+import io.ottla.broker.poll.PollResult.NamedPartition;
 import io.ottla.broker.read.ReadLimits;
+import io.ottla.groups.state.StartFrom;
 import io.ottla.http.form.Fields;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.ProblemException;
@@ -245,14 +245,14 @@ final class EventsQuery {
         paused());
   }
 
-  private Set<TopicPartition> paused() throws InvalidJsonException {
-    Set<TopicPartition> paused = new HashSet<>();
+  private Set<NamedPartition> paused() throws InvalidJsonException {
+    Set<NamedPartition> paused = new HashSet<>();
     for (Fields one : fields.objects("paused", KNOWN_OF_PARTITION)) {
       OptionalInt partition = one.partition();
       if (partition.isEmpty()) {
         throw one.missing("partition");
       }
-      paused.add(new TopicPartition(one.requiredText("topic"), partition.getAsInt()));
+      paused.add(new NamedPartition(one.requiredText("topic"), partition.getAsInt()));
     }
     if (!paused.isEmpty() && form.follows()) {
       throw fields.invalid("paused", "has no meaning for a stream");

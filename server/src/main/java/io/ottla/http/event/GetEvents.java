@@ -4,9 +4,9 @@ import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.fetch.FetchRequest;
 import io.ottla.broker.fetch.FetchResult;
-import io.ottla.broker.poll.Caller;
 import io.ottla.broker.poll.PollRequest;
 import io.ottla.broker.poll.PollResult;
+import io.ottla.broker.poll.WaitingClient;
 import io.ottla.broker.stream.EventStream;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.ProblemException;
@@ -30,7 +30,7 @@ public final class GetEvents implements RequestHandler {
     Answer<FetchResult> fetch(FetchRequest request) throws InterruptedException;
 
     /** Reads a consumer's next events, while {@code caller} waits for them. */
-    Answer<PollResult> poll(PollRequest request, Caller caller) throws InterruptedException;
+    Answer<PollResult> poll(PollRequest request, WaitingClient caller) throws InterruptedException;
 
     /** Opens a stream of a partition's events, without a consumer. */
     Answer<EventStream> stream(FetchRequest request) throws InterruptedException;
@@ -71,7 +71,7 @@ public final class GetEvents implements RequestHandler {
     };
   }
 
-  private Reply document(EventsQuery query, Caller caller)
+  private Reply document(EventsQuery query, WaitingClient caller)
       throws InvalidJsonException, ProblemException, InterruptedException {
     boolean text = query.wantsText();
     return Reply.json(
@@ -97,7 +97,7 @@ public final class GetEvents implements RequestHandler {
     return Reply.lines(ReadLines.fetched(result, cursors, query.wantsText()), headers);
   }
 
-  private Reply polledLines(EventsQuery query, Caller caller, boolean cursors)
+  private Reply polledLines(EventsQuery query, WaitingClient caller, boolean cursors)
       throws InvalidJsonException, ProblemException, InterruptedException {
     PollResult result = RequestHandler.orProblem(reads.poll(query.pollRequest(), caller));
     Map<String, String> headers = new LinkedHashMap<>();

@@ -2,7 +2,7 @@ package io.ottla.http.event;
 
 import io.ottla.broker.poll.PollResult.PartitionRecords;
 import io.ottla.broker.read.RecordRun;
-import io.ottla.broker.stream.EventStream.Part;
+import io.ottla.broker.stream.EventStream.StreamPart;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.reply.StreamOutput;
@@ -24,7 +24,7 @@ final class LineForm implements StreamForm {
   }
 
   @Override
-  public void write(Part part, StreamOutput out) {
+  public void write(StreamPart part, StreamOutput out) {
     boolean saysWhereItIs = cursors && part.ids().start().length > 0;
     if (part.isEmpty() && begun && !saysWhereItIs) {
       out.write(SIGN_OF_LIFE, 0, SIGN_OF_LIFE.length);

@@ -3,7 +3,7 @@ package io.ottla.http.event;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.produce.ProduceRequest;
 import io.ottla.http.form.Fields;
-import io.ottla.http.head.RequestHeaders.Sent;
+import io.ottla.http.head.RequestHeaders.SentHeader;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.problem.ProblemException;
@@ -36,10 +36,10 @@ public final class PostEventBytes implements RequestHandler {
   private static final KnownFields KNOWN =
       ProduceQuery.knownWith(Set.of(KEY, KEY_BASE64, "partition", "timestamp"));
 
-  private final PostEvents.Produce produce;
+  private final PostEvents.Publisher produce;
 
   /** Creates a handler that calls {@code produce}. */
-  public PostEventBytes(PostEvents.Produce produce) {
+  public PostEventBytes(PostEvents.Publisher produce) {
     this.produce = produce;
   }
 
@@ -89,7 +89,7 @@ public final class PostEventBytes implements RequestHandler {
 
   private static List<Header> headers(Request request) throws InvalidJsonException {
     List<Header> headers = new ArrayList<>();
-    for (Sent sent : request.headers().beginningWith(HEADER_PREFIX)) {
+    for (SentHeader sent : request.headers().beginningWith(HEADER_PREFIX)) {
       String name = sent.name().substring(HEADER_PREFIX.length());
       if (name.isEmpty()) {
         throw InvalidJsonException.field(sent.name(), "A record's header needs a name.");

@@ -36,18 +36,18 @@ public final class PostEvents implements RequestHandler {
 
   private static final Duration PATIENCE = Duration.ofSeconds(3);
 
-  private final Produce produce;
+  private final Publisher produce;
 
   /** Appends events. */
   @FunctionalInterface
-  public interface Produce {
+  public interface Publisher {
     /** Appends the events of a request. */
     Answer<ProduceResult> produce(Rights caller, ProduceRequest request)
         throws InterruptedException;
   }
 
   /** Creates a handler that calls {@code produce}. */
-  public PostEvents(Produce produce) {
+  public PostEvents(Publisher produce) {
     this.produce = produce;
   }
 

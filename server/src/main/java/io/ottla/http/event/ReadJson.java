@@ -2,9 +2,9 @@ package io.ottla.http.event;
 
 import io.ottla.broker.fetch.FetchResult;
 import io.ottla.broker.poll.PollResult;
+import io.ottla.broker.poll.PollResult.NamedPartition;
 import io.ottla.broker.poll.PollResult.PartitionRecords;
 import io.ottla.broker.poll.PollResult.Skipped;
-import io.ottla.broker.poll.PollResult.TopicPartition;
 import io.ottla.broker.stream.EventStream.BeyondEnd;
 import io.ottla.http.form.EventJson;
 import io.ottla.http.json.JsonBuffer;
@@ -47,7 +47,7 @@ final class ReadJson {
     out.raw(",\"events\":[");
     boolean comma = false;
     for (PartitionRecords records : result.records()) {
-      TopicPartition of = records.partition();
+      NamedPartition of = records.partition();
       comma = writeEvents(out, of.topic(), of.partition(), records.records(), comma, text);
     }
     out.raw("],\"cursor\":").string(result.cursor());
@@ -76,7 +76,7 @@ final class ReadJson {
     return next;
   }
 
-  private static void writePartitions(JsonBuffer out, List<TopicPartition> partitions) {
+  private static void writePartitions(JsonBuffer out, List<NamedPartition> partitions) {
     out.raw('[');
     for (int i = 0; i < partitions.size(); i++) {
       out.raw(i > 0 ? ",{" : "{");
@@ -105,7 +105,7 @@ final class ReadJson {
     out.raw(",\"end_offset\":").number(beyond.endOffset()).raw('}');
   }
 
-  private static void writeMembers(JsonBuffer out, TopicPartition partition) {
+  private static void writeMembers(JsonBuffer out, NamedPartition partition) {
     out.raw("\"topic\":").string(partition.topic());
     out.raw(",\"partition\":").number(partition.partition());
   }

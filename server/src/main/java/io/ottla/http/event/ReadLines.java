@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.ottla.broker.fetch.FetchResult;
 import io.ottla.broker.poll.PollResult;
+import io.ottla.broker.poll.PollResult.NamedPartition;
 import io.ottla.broker.poll.PollResult.PartitionRecords;
 import io.ottla.broker.poll.PollResult.Skipped;
-import io.ottla.broker.poll.PollResult.TopicPartition;
 import io.ottla.broker.read.RecordRun;
 import io.ottla.http.json.JsonBuffer;
 import java.util.List;
@@ -21,7 +21,7 @@ final class ReadLines {
   private ReadLines() {}
 
   static JsonBuffer fetched(FetchResult result, boolean cursors, boolean text) {
-    var partition = new TopicPartition(result.topic(), result.partition());
+    var partition = new NamedPartition(result.topic(), result.partition());
     JsonBuffer out = new JsonBuffer(BYTES_AROUND + sizeBytes(result.runs(), partition, text));
     writeEvents(out, new PartitionRecords(partition, result.runs()), text);
     if (cursors) {
@@ -50,7 +50,7 @@ final class ReadLines {
    * Returns the size of the lines that batches share. Other lines are made only when they are
    * written, and are not counted.
    */
-  private static int sizeBytes(List<RecordRun> runs, TopicPartition partition, boolean text) {
+  private static int sizeBytes(List<RecordRun> runs, NamedPartition partition, boolean text) {
     int size = 0;
     for (RecordRun run : runs) {
       if (!text && !run.batch().isLarge()) {

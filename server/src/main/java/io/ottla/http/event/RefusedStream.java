@@ -3,6 +3,7 @@ package io.ottla.http.event;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.stream.EventStream;
+import io.ottla.broker.stream.EventStream.StreamPart;
 import io.ottla.broker.stream.StreamReader;
 import java.time.Duration;
 import java.util.OptionalLong;
@@ -24,7 +25,7 @@ record RefusedStream(Refusal refusal) implements EventStream {
   }
 
   @Override
-  public Answer<Part> next(Duration maxWait) {
+  public Answer<StreamPart> next(Duration maxWait) {
     return Answer.refused(refusal);
   }
 

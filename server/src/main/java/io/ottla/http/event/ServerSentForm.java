@@ -3,7 +3,7 @@ package io.ottla.http.event;
 import io.ottla.broker.poll.EventIds;
 import io.ottla.broker.poll.PollResult.PartitionRecords;
 import io.ottla.broker.read.RecordRun;
-import io.ottla.broker.stream.EventStream.Part;
+import io.ottla.broker.stream.EventStream.StreamPart;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.reply.StreamOutput;
@@ -31,7 +31,7 @@ final class ServerSentForm implements StreamForm {
   }
 
   @Override
-  public void write(Part part, StreamOutput out) {
+  public void write(StreamPart part, StreamOutput out) {
     JsonBuffer text = begin(512);
     byte[] start = part.ids().start();
     if (start.length > 0 && !Arrays.equals(start, lastId)) {

@@ -3,7 +3,7 @@ package io.ottla.http.event;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.stream.EventStream;
-import io.ottla.broker.stream.EventStream.Part;
+import io.ottla.broker.stream.EventStream.StreamPart;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.reply.StreamBody;
 import io.ottla.http.reply.StreamOutput;
@@ -39,8 +39,8 @@ final class StreamedEvents implements StreamBody {
 
   private void gatherNext(StreamOutput out, Duration wait) throws InterruptedException {
     switch (events.next(wait)) {
-      case Answer.Ok<Part>(Part part) -> form.write(part, out);
-      case Answer.Refused<Part>(Refusal refusal) -> {
+      case Answer.Ok<StreamPart>(StreamPart part) -> form.write(part, out);
+      case Answer.Refused<StreamPart>(Refusal refusal) -> {
         form.write(Problem.of(refusal), out);
         ended = true;
       }

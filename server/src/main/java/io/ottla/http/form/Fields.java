@@ -1,6 +1,6 @@
 package io.ottla.http.form;
 
-import io.ottla.broker.fetch.StartFrom;
+import io.ottla.groups.state.StartFrom;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.IsoTime;
 import io.ottla.http.json.JsonTree;

@@ -5,7 +5,7 @@ import io.ottla.broker.produce.ProduceResult;
 import io.ottla.broker.produce.ProduceResult.EventResult;
 import io.ottla.broker.produce.ProduceResult.EventResult.Committed;
 import io.ottla.broker.produce.ProduceResult.EventResult.Failed;
-import io.ottla.broker.produce.ProduceStream.Extent;
+import io.ottla.broker.produce.ProduceStream.CommittedRange;
 import io.ottla.broker.produce.ProduceStream.Progress;
 import io.ottla.http.json.JsonBuffer;
 import java.util.Map;
@@ -15,16 +15,16 @@ import java.util.TreeMap;
 /** Writes the outcome of many events, by partition. */
 public final class PartitionsJson {
   /** The events of a batch in one partition. Their offsets follow each other. */
-  private static final class Run {
+  private static final class OffsetRun {
     private final long first;
     private long count;
 
-    Run(long first) {
+    OffsetRun(long first) {
       this.first = first;
     }
 
-    Extent extent() {
-      return new Extent(first, first + count - 1, count);
+    CommittedRange extent() {
+      return new CommittedRange(first, first + count - 1, count);
     }
   }
 
@@ -34,7 +34,7 @@ public final class PartitionsJson {
   public static void write(JsonBuffer out, String topic, Progress progress) {
     begin(out, topic, true, progress.count());
     String comma = "";
-    for (Map.Entry<Integer, Extent> partition : progress.partitions().entrySet()) {
+    for (Map.Entry<Integer, CommittedRange> partition : progress.partitions().entrySet()) {
       out.raw(comma).raw('"').number(partition.getKey()).raw("\":");
       write(out, partition.getValue());
       comma = ",";
@@ -47,14 +47,14 @@ public final class PartitionsJson {
    * committed together, or not at all.
    */
   public static void write(JsonBuffer out, ProduceResult result) {
-    SortedMap<Integer, Run> committed = new TreeMap<>();
+    SortedMap<Integer, OffsetRun> committed = new TreeMap<>();
     SortedMap<Integer, Refusal> failed = new TreeMap<>();
     long count = 0;
     for (EventResult event : result.events()) {
       switch (event) {
         case Committed(int partition, long offset, long _) -> {
           count++;
-          committed.computeIfAbsent(partition, _ -> new Run(offset)).count++;
+          committed.computeIfAbsent(partition, _ -> new OffsetRun(offset)).count++;
         }
         case Failed(int partition, Refusal refusal) -> failed.put(partition, refusal);
       }
@@ -67,7 +67,7 @@ public final class PartitionsJson {
       out.raw(comma).raw('"').number(partition.getKey()).raw("\":");
       switch (partition.getValue()) {
         case Refusal refusal -> EventJson.writeFailed(out, refusal);
-        case Run run -> write(out, run.extent());
+        case OffsetRun run -> write(out, run.extent());
         case Object other -> throw new IllegalStateException("neither of both: " + other);
       }
       comma = ",";
@@ -81,7 +81,7 @@ public final class PartitionsJson {
     out.raw(",\"count\":").number(count).raw(",\"partitions\":{");
   }
 
-  private static void write(JsonBuffer out, Extent extent) {
+  private static void write(JsonBuffer out, CommittedRange extent) {
     out.raw("{\"first\":").number(extent.first());
     out.raw(",\"last\":").number(extent.last());
     out.raw(",\"count\":").number(extent.count()).raw('}');

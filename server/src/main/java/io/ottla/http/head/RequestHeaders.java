@@ -19,7 +19,7 @@ public final class RequestHeaders {
   private final Headers headers;
 
   /** A header as it was sent. Several headers may have the same name. */
-  public record Sent(String name, String value) {}
+  public record SentHeader(String name, String value) {}
 
   public RequestHeaders(Headers headers) {
     this.headers = headers;
@@ -60,9 +60,9 @@ public final class RequestHeaders {
    * Returns the headers whose names begin with {@code prefix}, in upper or lower case. They are
    * sorted by name. Headers of the same name keep the order in which they were sent.
    */
-  public List<Sent> beginningWith(String prefix) {
+  public List<SentHeader> beginningWith(String prefix) {
     String lowerCase = prefix.toLowerCase(Locale.ROOT);
-    List<Sent> found = new ArrayList<>();
+    List<SentHeader> found = new ArrayList<>();
     headers.stream()
         .filter(header -> header.headerName().lowerCase().startsWith(lowerCase))
         .sorted(Comparator.comparing(header -> header.headerName().lowerCase()))
@@ -71,7 +71,8 @@ public final class RequestHeaders {
                 header
                     .allValues()
                     .forEach(
-                        value -> found.add(new Sent(header.headerName().defaultCase(), value))));
+                        value ->
+                            found.add(new SentHeader(header.headerName().defaultCase(), value))));
     return found;
   }
 }

@@ -24,7 +24,7 @@ public final class KeyPointer {
   private static final Pattern UNKNOWN_ESCAPE = Pattern.compile("~(?![01])");
 
   private final String text;
-  private final List<Step> steps;
+  private final List<PathStep> steps;
 
   /**
    * One step of the path.
@@ -32,9 +32,9 @@ public final class KeyPointer {
    * @param index the index in an array; {@link #NOWHERE} if the name is not an index
    */
   @SuppressWarnings("ArrayRecordComponent")
-  private record Step(String name, byte[] utf8, int index) {}
+  private record PathStep(String name, byte[] utf8, int index) {}
 
-  private KeyPointer(String text, List<Step> steps) {
+  private KeyPointer(String text, List<PathStep> steps) {
     this.text = text;
     this.steps = steps;
   }
@@ -48,11 +48,12 @@ public final class KeyPointer {
     if (UNKNOWN_ESCAPE.matcher(text).find()) {
       throw invalid(field);
     }
-    List<Step> steps = new ArrayList<>();
+    List<PathStep> steps = new ArrayList<>();
     try {
       for (JsonPointer rest = JsonPointer.compile(text); !rest.matches(); rest = rest.tail()) {
         String name = rest.getMatchingProperty();
-        steps.add(new Step(name, name.getBytes(StandardCharsets.UTF_8), rest.getMatchingIndex()));
+        steps.add(
+            new PathStep(name, name.getBytes(StandardCharsets.UTF_8), rest.getMatchingIndex()));
       }
     } catch (IllegalArgumentException e) {
       throw invalid(field);
@@ -133,7 +134,7 @@ public final class KeyPointer {
   /**
    * Returns the position of the member's value in the object; {@link #NOWHERE} if there is none.
    */
-  private static int member(byte[] bytes, int from, Step step) {
+  private static int member(byte[] bytes, int from, PathStep step) {
     int at = Json.afterSpace(bytes, from + 1, bytes.length);
     while (bytes[at] != '}') {
       int nameFrom = at + 1;
@@ -168,7 +169,7 @@ public final class KeyPointer {
     return bytes[at] == ',' ? Json.afterSpace(bytes, at + 1, bytes.length) : at;
   }
 
-  private static boolean isName(byte[] bytes, int from, int to, Step step) {
+  private static boolean isName(byte[] bytes, int from, int to, PathStep step) {
     byte[] utf8 = step.utf8();
     if (to - from == utf8.length && Ascii.startsWith(bytes, from, to, utf8)) {
       // JSON escapes every backslash in a name, so these bytes are another name.

@@ -28,7 +28,7 @@ final class DeploymentMetrics {
 
   /** Adds everything but the traffic. */
   void add() {
-    Map<String, SpaceWatch.Reading> disks = new HashMap<>();
+    Map<String, SpaceWatch.MeasuredSpace> disks = new HashMap<>();
     for (ClusterNumbers cluster : clusters) {
       String name = cluster.cluster();
       cluster.groups().forEach(group -> add(name, group));
@@ -106,7 +106,7 @@ final class DeploymentMetrics {
       }
     }
     traffic.keepOnly(names::containsKey);
-    Map<UUID, TopicTraffic.Counts> counts = traffic.topics();
+    Map<UUID, TopicTraffic.TrafficCounts> counts = traffic.topics();
     counts.forEach(
         (id, counted) -> {
           String[] labels = names.get(id);

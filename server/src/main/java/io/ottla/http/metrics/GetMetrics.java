@@ -141,7 +141,7 @@ public final class GetMetrics implements RequestHandler {
   private static void addKafka(Scrape scrape, KafkaNumbers numbers) {
     scrape.add(Metric.KAFKA_CONNECTIONS, numbers.connections());
     scrape.add(Metric.KAFKA_REFUSED, numbers.refused());
-    for (KafkaNumbers.OfApi api : numbers.apis()) {
+    for (KafkaNumbers.ApiNumbers api : numbers.apis()) {
       scrape.set(Metric.KAFKA_TIME, api.nanos(), api.name());
       scrape.add(Metric.KAFKA_FAILURES, api.failures(), api.name());
       scrape.add(Metric.KAFKA_RECEIVED, api.receivedBytes(), api.name());
@@ -152,7 +152,7 @@ public final class GetMetrics implements RequestHandler {
   }
 
   private void addNodes(Scrape scrape, Nodes nodes) {
-    for (Nodes.State node : nodes.states()) {
+    for (Nodes.NodeState node : nodes.states()) {
       String id = Integer.toString(node.id());
       scrape.add(Metric.NODE_LEADS, node.isLeading(), id);
       if (node.id() != nodes.id()) {

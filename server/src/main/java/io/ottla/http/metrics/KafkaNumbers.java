@@ -10,7 +10,7 @@ import java.util.Map;
  * @param connections the number of open connections
  * @param refused the number of connections that were closed because of what their clients sent
  */
-public record KafkaNumbers(int connections, long refused, List<OfApi> apis) {
+public record KafkaNumbers(int connections, long refused, List<ApiNumbers> apis) {
   /**
    * The counts of one API.
    *
@@ -19,7 +19,7 @@ public record KafkaNumbers(int connections, long refused, List<OfApi> apis) {
    * @param errors the number of answers by the name of their first error
    * @param failures the number of requests that ended their connection
    */
-  public record OfApi(
+  public record ApiNumbers(
       String name,
       Histogram nanos,
       Map<String, Long> errors,

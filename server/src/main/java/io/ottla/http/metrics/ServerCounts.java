@@ -22,7 +22,7 @@ public final class ServerCounts {
 
   private final AtomicInteger connections = new AtomicInteger();
   private final AtomicInteger streams = new AtomicInteger();
-  private final Counts<String> problems = new Counts<>();
+  private final KeyedCounts<String> problems = new KeyedCounts<>();
   private final PassedRequests passed = new PassedRequests();
   private final Map<String, Supplier<Instant>> certificates = new ConcurrentHashMap<>();
 
@@ -30,10 +30,10 @@ public final class ServerCounts {
   private volatile @Nullable Supplier<KafkaNumbers> kafka;
 
   /** The answers to requests for which no route was found. */
-  private final Counts<Integer> unrouted = new Counts<>();
+  private final KeyedCounts<Integer> unrouted = new KeyedCounts<>();
 
   /** The answers of each route by status. The map is replaced and never changed. */
-  private volatile IdentityHashMap<Route, Counts<Integer>> routed = new IdentityHashMap<>();
+  private volatile IdentityHashMap<Route, KeyedCounts<Integer>> routed = new IdentityHashMap<>();
 
   /** Creates counts that are all zero. */
   public ServerCounts() {
@@ -41,7 +41,7 @@ public final class ServerCounts {
   }
 
   /** Counts by the keys of a small set. */
-  static final class Counts<K> {
+  static final class KeyedCounts<K> {
     private final Map<K, LongAdder> counts = new ConcurrentHashMap<>();
 
     private void begin(K key) {
@@ -74,14 +74,14 @@ public final class ServerCounts {
     problems.increment("request_timeout");
   }
 
-  private Counts<Integer> countsOf(Route route) {
-    Counts<Integer> known = routed.get(route);
+  private KeyedCounts<Integer> countsOf(Route route) {
+    KeyedCounts<Integer> known = routed.get(route);
     return known == null ? begin(route) : known;
   }
 
-  private synchronized Counts<Integer> begin(Route route) {
-    IdentityHashMap<Route, Counts<Integer>> more = new IdentityHashMap<>(routed);
-    Counts<Integer> counts = more.computeIfAbsent(route, _ -> new Counts<>());
+  private synchronized KeyedCounts<Integer> begin(Route route) {
+    IdentityHashMap<Route, KeyedCounts<Integer>> more = new IdentityHashMap<>(routed);
+    KeyedCounts<Integer> counts = more.computeIfAbsent(route, _ -> new KeyedCounts<>());
     routed = more;
     return counts;
   }
@@ -127,15 +127,15 @@ public final class ServerCounts {
     return streams.get();
   }
 
-  Counts<String> problems() {
+  KeyedCounts<String> problems() {
     return problems;
   }
 
-  Counts<Integer> unrouted() {
+  KeyedCounts<Integer> unrouted() {
     return unrouted;
   }
 
-  Map<Route, Counts<Integer>> routed() {
+  Map<Route, KeyedCounts<Integer>> routed() {
     return routed;
   }
 }

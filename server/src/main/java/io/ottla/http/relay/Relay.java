@@ -12,7 +12,7 @@ import io.ottla.http.problem.ProblemException;
 import io.ottla.http.reply.ClientWatch;
 import io.ottla.http.reply.CopiedAnswer;
 import io.ottla.http.reply.SlowClients;
-import io.ottla.http.reply.SlowClients.Client;
+import io.ottla.http.reply.SlowClients.WatchedClient;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -120,7 +120,8 @@ public final class Relay implements AutoCloseable {
    * @return whether the client's connection may have another request
    * @throws ProblemException if no node has answered. Nothing was written to the client then
    */
-  public boolean pass(RequestHead head, ArrivingBody body, Client client, ClientWatch clientWatch)
+  public boolean pass(
+      RequestHead head, ArrivingBody body, WatchedClient client, ClientWatch clientWatch)
       throws ProblemException, InterruptedException {
     return pass(head, body, keep(body, client), client, clientWatch);
   }
@@ -134,7 +135,7 @@ public final class Relay implements AutoCloseable {
       RequestHead head,
       ArrivingBody body,
       byte @Nullable [] kept,
-      Client client,
+      WatchedClient client,
       ClientWatch clientWatch)
       throws ProblemException, InterruptedException {
     long startNanos = System.nanoTime();
@@ -216,7 +217,11 @@ public final class Relay implements AutoCloseable {
 
   /** Copies an answer. If it ends too early, so does the client's connection. */
   private boolean copy(
-      CopiedAnswer answer, RequestHead head, ArrivingBody body, Client client, Upstream upstream) {
+      CopiedAnswer answer,
+      RequestHead head,
+      ArrivingBody body,
+      WatchedClient client,
+      Upstream upstream) {
     boolean goesOn;
     try {
       goesOn = answer.copyTo(slowClients, client, head.isHead()) && body.isWhole();
@@ -230,7 +235,7 @@ public final class Relay implements AutoCloseable {
     return goesOn;
   }
 
-  private static ProblemException unanswered(Client client, boolean sent) {
+  private static ProblemException unanswered(WatchedClient client, boolean sent) {
     Problem problem =
         new Problem(
             503,
@@ -250,7 +255,8 @@ public final class Relay implements AutoCloseable {
   }
 
   /** Returns a body that is small and has arrived; null if it has to be sent as it comes. */
-  private static byte @Nullable [] keep(ArrivingBody body, Client client) throws ProblemException {
+  private static byte @Nullable [] keep(ArrivingBody body, WatchedClient client)
+      throws ProblemException {
     if (!body.exists()) {
       return new byte[0];
     }
@@ -294,7 +300,7 @@ public final class Relay implements AutoCloseable {
   }
 
   /** Returns a connection to the leading node, and waits for one if necessary. */
-  private Upstream connect(Client client, long startNanos)
+  private Upstream connect(WatchedClient client, long startNanos)
       throws ProblemException, InterruptedException {
     ConnectionContext connection = client.connection();
     while (true) {
@@ -329,7 +335,7 @@ public final class Relay implements AutoCloseable {
     }
   }
 
-  private void forget(Client client, Upstream upstream) {
+  private void forget(WatchedClient client, Upstream upstream) {
     upstreams.remove(client.connection(), upstream);
     upstream.close();
   }

@@ -1,7 +1,7 @@
 package io.ottla.http.reply;
 
 import io.helidon.common.buffers.DataReader;
-import io.ottla.http.reply.SlowClients.Client;
+import io.ottla.http.reply.SlowClients.WatchedClient;
 import java.util.concurrent.CountDownLatch;
 
 /**
@@ -14,12 +14,12 @@ import java.util.concurrent.CountDownLatch;
  * own.
  */
 public final class ClientWatch {
-  private final Client client;
+  private final WatchedClient client;
   private final CountDownLatch over = new CountDownLatch(1);
   private boolean started;
   private volatile boolean isGone;
 
-  public ClientWatch(Client client) {
+  public ClientWatch(WatchedClient client) {
     this.client = client;
   }
 

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.helidon.common.buffers.BufferData;
 import io.helidon.common.socket.SocketWriterException;
 import io.helidon.webserver.CloseConnectionException;
-import io.ottla.http.reply.SlowClients.Client;
+import io.ottla.http.reply.SlowClients.WatchedClient;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -86,7 +86,8 @@ public final class CopiedAnswer {
    * @param isHead whether the request was a HEAD, whose answer has no body
    * @return whether both connections may have another request
    */
-  public boolean copyTo(SlowClients slowClients, Client client, boolean isHead) throws IOException {
+  public boolean copyTo(SlowClients slowClients, WatchedClient client, boolean isHead)
+      throws IOException {
     long left = isHead || status == NO_CONTENT ? 0 : bodyBytes;
     long sent = 0;
     byte[] piece = new byte[PIECE_BYTES];
@@ -125,7 +126,8 @@ public final class CopiedAnswer {
     return !closes && left == 0;
   }
 
-  private static int write(SlowClients slowClients, Client client, byte[] bytes, int length) {
+  private static int write(
+      SlowClients slowClients, WatchedClient client, byte[] bytes, int length) {
     slowClients.writing(client);
     try {
       client.connection().dataWriter().writeNow(BufferData.create(bytes, 0, length));

@@ -17,7 +17,7 @@ public final class ReplyHead {
   private static final byte[] NO_STORE = "Cache-Control: no-store\r\n".getBytes(US_ASCII);
 
   /** The state of the connection after the answer. */
-  public enum Connection {
+  public enum Persistence {
     /** Another request may follow, as is usual in HTTP/1.1. */
     STAYS(""),
     /** Another request may follow, which an HTTP/1.0 client has to be told. */
@@ -27,7 +27,7 @@ public final class ReplyHead {
 
     private final String header;
 
-    Connection(String header) {
+    Persistence(String header) {
       this.header = header;
     }
   }
@@ -39,7 +39,7 @@ public final class ReplyHead {
    *
    * @param roomBytes the number of bytes that will be written behind the head
    */
-  static JsonBuffer of(Reply.Whole reply, Connection connection, int roomBytes) {
+  static JsonBuffer of(Reply.Whole reply, Persistence connection, int roomBytes) {
     int lengthBytes = reply.body().lengthBytes();
     JsonBuffer out = new JsonBuffer(BYTES_AROUND + roomBytes);
     boolean hasContent = reply.status() != NO_CONTENT && reply.status() != NOT_MODIFIED;
@@ -56,7 +56,7 @@ public final class ReplyHead {
     begin(out, reply, true);
     out.raw("X-Accel-Buffering: no\r\n"); // nginx must not buffer the stream
     out.raw(chunked ? "Transfer-Encoding: chunked\r\n" : "");
-    return out.raw(Connection.CLOSES.header).raw("\r\n");
+    return out.raw(Persistence.CLOSES.header).raw("\r\n");
   }
 
   private static void begin(JsonBuffer out, Reply reply, boolean hasContent) {

@@ -7,7 +7,7 @@ import io.helidon.webserver.CloseConnectionException;
 import io.ottla.broker.memory.MemoryClaim;
 import io.ottla.http.head.RequestHead;
 import io.ottla.http.json.JsonBuffer;
-import io.ottla.http.reply.SlowClients.Client;
+import io.ottla.http.reply.SlowClients.WatchedClient;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
@@ -20,9 +20,9 @@ public final class ReplyWriter {
 
   private final DataWriter connection;
   private final SlowClients slowClients;
-  private final Client client;
+  private final WatchedClient client;
 
-  public ReplyWriter(SlowClients slowClients, Client client) {
+  public ReplyWriter(SlowClients slowClients, WatchedClient client) {
     this.connection = client.connection().dataWriter();
     this.slowClients = slowClients;
     this.client = client;
@@ -33,7 +33,7 @@ public final class ReplyWriter {
    *
    * @param headOnly whether the body is left out
    */
-  public void send(Reply.Whole reply, boolean headOnly, ReplyHead.Connection then) {
+  public void send(Reply.Whole reply, boolean headOnly, ReplyHead.Persistence then) {
     byte[] body = reply.body().array();
     int lengthBytes = headOnly ? 0 : reply.body().lengthBytes();
     boolean atOnce = lengthBytes <= MAX_COPIED_BYTES;

@@ -36,8 +36,8 @@ import org.slf4j.LoggerFactory;
  * <h2>Always true</h2>
  *
  * A request is answered by its own thread or given up here, never both. The first to change its
- * {@link Fate} decides. A request that was given up is not handled afterwards. So its answer may
- * say that nothing was appended, however long this process was paused between two lines.
+ * {@link RequestFate} decides. A request that was given up is not handled afterwards. So its answer
+ * may say that nothing was appended, however long this process was paused between two lines.
  *
  * <h2>Threads</h2>
  *
@@ -58,20 +58,20 @@ public final class SlowClients implements AutoCloseable {
   private static final Duration LOOK = Duration.ofSeconds(1);
 
   private final SocketQueues queues = new SocketQueues();
-  private final Limits limits;
+  private final HttpTimeouts limits;
   private final LongSupplier nanoTime;
   private final ScheduledExecutorService watch =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().daemon().name("slow-clients").factory());
 
   /** The requests that are arriving, by the thread that reads them. */
-  private final ConcurrentHashMap<Thread, Client> arriving = new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<Thread, WatchedClient> arriving = new ConcurrentHashMap<>();
 
   /**
    * The clients that have not taken a piece of their answer yet, with the time at which it was
    * sent.
    */
-  private final ConcurrentHashMap<Client, Long> taking = new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<WatchedClient, Long> taking = new ConcurrentHashMap<>();
 
   /** The memory that all answers hold together until they are taken. */
   private final MemoryShare answers;
@@ -86,10 +86,10 @@ public final class SlowClients implements AutoCloseable {
    * @param silence the longest time for which a streamed body may be silent
    * @param heldBytes the memory that all answers may hold together until they are taken
    */
-  public record Limits(Duration arrival, Duration piece, Duration silence, long heldBytes) {}
+  public record HttpTimeouts(Duration arrival, Duration piece, Duration silence, long heldBytes) {}
 
   /** The state that decides which thread answers a request. It changes once. */
-  private enum Fate {
+  private enum RequestFate {
     /** The request has not arrived completely. */
     ARRIVING,
     /** The request's own thread handles and answers it. */
@@ -101,11 +101,11 @@ public final class SlowClients implements AutoCloseable {
   }
 
   /** A client with a request under way. Compared by identity. */
-  public static final class Client {
+  public static final class WatchedClient {
     private final ConnectionContext connection;
     private final long sinceNanos;
     private final boolean produces;
-    private final AtomicReference<Fate> fate = new AtomicReference<>(Fate.ARRIVING);
+    private final AtomicReference<RequestFate> fate = new AtomicReference<>(RequestFate.ARRIVING);
 
     /** Opened when a request that was given up has its answer, or can have none. */
     private final CountDownLatch answered = new CountDownLatch(1);
@@ -118,7 +118,7 @@ public final class SlowClients implements AutoCloseable {
     /** Measures what the caller uses. Set once the caller is known. */
     private volatile Meter meter = Meter.UNLIMITED;
 
-    private Client(ConnectionContext connection, long sinceNanos, boolean produces) {
+    private WatchedClient(ConnectionContext connection, long sinceNanos, boolean produces) {
       this.connection = connection;
       this.sinceNanos = sinceNanos;
       this.produces = produces;
@@ -170,7 +170,7 @@ public final class SlowClients implements AutoCloseable {
     }
   }
 
-  private SlowClients(Limits limits, LongSupplier nanoTime) {
+  private SlowClients(HttpTimeouts limits, LongSupplier nanoTime) {
     this.limits = limits;
     this.nanoTime = nanoTime;
     this.lookedAtNanos = new AtomicLong(nanoTime.getAsLong());
@@ -178,7 +178,7 @@ public final class SlowClients implements AutoCloseable {
   }
 
   /** Starts to look for slow clients. */
-  public static SlowClients start(Limits limits) {
+  public static SlowClients start(HttpTimeouts limits) {
     return start(limits, System::nanoTime, LOOK);
   }
 
@@ -187,7 +187,7 @@ public final class SlowClients implements AutoCloseable {
    *
    * @param lookEvery the pause between two looks
    */
-  public static SlowClients start(Limits limits, LongSupplier nanoTime, Duration lookEvery) {
+  public static SlowClients start(HttpTimeouts limits, LongSupplier nanoTime, Duration lookEvery) {
     SlowClients slowClients = new SlowClients(limits, nanoTime);
     long everyNanos = lookEvery.toNanos();
     var _ =
@@ -201,8 +201,8 @@ public final class SlowClients implements AutoCloseable {
    *
    * @param produces whether the request may append events
    */
-  public Client begin(ConnectionContext connection, boolean produces) {
-    Client client = new Client(connection, nanoTime.getAsLong(), produces);
+  public WatchedClient begin(ConnectionContext connection, boolean produces) {
+    WatchedClient client = new WatchedClient(connection, nanoTime.getAsLong(), produces);
     arriving.put(Thread.currentThread(), client);
     return client;
   }
@@ -212,7 +212,7 @@ public final class SlowClients implements AutoCloseable {
    *
    * @param sinceNanos the time at which the last byte was sent
    */
-  OptionalLong unreadBytes(Client client, long sinceNanos) {
+  OptionalLong unreadBytes(WatchedClient client, long sinceNanos) {
     return client.connection().localPeer().address() instanceof InetSocketAddress near
             && client.connection().remotePeer().address() instanceof InetSocketAddress far
         ? queues.unreadBytes(near, far, sinceNanos)
@@ -220,7 +220,7 @@ public final class SlowClients implements AutoCloseable {
   }
 
   /** The limits of this server's patience. */
-  public Limits limits() {
+  public HttpTimeouts limits() {
     return limits;
   }
 
@@ -233,7 +233,7 @@ public final class SlowClients implements AutoCloseable {
    * Returns the client of the current thread's request; null once the request has arrived or was
    * given up.
    */
-  @Nullable Client sender() {
+  @Nullable WatchedClient sender() {
     return arriving.get(Thread.currentThread());
   }
 
@@ -245,11 +245,11 @@ public final class SlowClients implements AutoCloseable {
    *     handled, and nothing may be written. The other answer has been written by then, or its time
    *     is over
    */
-  public boolean arrived(Client client) {
-    if (client.fate.compareAndSet(Fate.ARRIVING, Fate.ARRIVED)) {
+  public boolean arrived(WatchedClient client) {
+    if (client.fate.compareAndSet(RequestFate.ARRIVING, RequestFate.ARRIVED)) {
       arriving.remove(Thread.currentThread(), client);
     }
-    if (client.fate.get() == Fate.ARRIVED) {
+    if (client.fate.get() == RequestFate.ARRIVED) {
       return true;
     }
     try {
@@ -262,12 +262,12 @@ public final class SlowClients implements AutoCloseable {
   }
 
   /** Notes that a piece of an answer is about to be written. */
-  void writing(Client client) {
+  void writing(WatchedClient client) {
     taking.put(client, nanoTime.getAsLong());
   }
 
   /** Notes that the client has taken everything, or never will. */
-  void written(Client client) {
+  void written(WatchedClient client) {
     taking.remove(client);
   }
 
@@ -316,7 +316,7 @@ public final class SlowClients implements AutoCloseable {
     arriving.forEach(
         (thread, client) -> {
           if (now - client.sinceNanos > patience.toNanos()
-              && client.fate.compareAndSet(Fate.ARRIVING, Fate.GIVEN_UP)) {
+              && client.fate.compareAndSet(RequestFate.ARRIVING, RequestFate.GIVEN_UP)) {
             Thread.ofVirtual().name("request-timeout").start(() -> giveUp(thread, client, problem));
           }
         });
@@ -336,11 +336,11 @@ public final class SlowClients implements AutoCloseable {
    * Answers a request that was given up. The request's own thread reads, or waits in {@link
    * #arrived}, so that nobody else writes.
    */
-  private void giveUp(Thread thread, Client client, Problem problem) {
+  private void giveUp(Thread thread, WatchedClient client, Problem problem) {
     Reply.Whole reply =
         Reply.problem(client.produces ? problem.withAppendedUnlessSaid(Appended.NO) : problem);
     int lengthBytes = reply.body().lengthBytes();
-    JsonBuffer answer = ReplyHead.of(reply, ReplyHead.Connection.CLOSES, lengthBytes);
+    JsonBuffer answer = ReplyHead.of(reply, ReplyHead.Persistence.CLOSES, lengthBytes);
     answer.raw(reply.body().array(), 0, lengthBytes);
     writing(client);
     try {
@@ -359,7 +359,7 @@ public final class SlowClients implements AutoCloseable {
     }
   }
 
-  private static void close(Client client) {
+  private static void close(WatchedClient client) {
     try {
       client.connection.serverSocket().close();
     } catch (RuntimeException e) {

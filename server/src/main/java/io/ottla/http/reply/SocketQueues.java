@@ -41,7 +41,8 @@ final class SocketQueues {
 
   private final Path tables;
   private final AtomicBoolean looking = new AtomicBoolean();
-  private volatile Look last = new Look(System.nanoTime(), System.nanoTime(), Map.of(), Map.of());
+  private volatile SocketTables last =
+      new SocketTables(System.nanoTime(), System.nanoTime(), Map.of(), Map.of());
 
   /**
    * The contents of the tables at one time.
@@ -51,7 +52,7 @@ final class SocketQueues {
    *     first
    * @param unread the bytes that have arrived and are not read, by both ends, the reader's first
    */
-  private record Look(
+  private record SocketTables(
       long beganNanos, long nextNanos, Map<String, Long> underWay, Map<String, Long> unread) {}
 
   SocketQueues() {
@@ -84,7 +85,7 @@ final class SocketQueues {
         looking.set(false);
       }
     }
-    Look look = last;
+    SocketTables look = last;
     if (look.beganNanos() - sinceNanos <= 0) {
       return OptionalLong.empty();
     }
@@ -100,7 +101,7 @@ final class SocketQueues {
    * Reads the tables. Bytes move from one queue into the other, so the queue that they leave is
    * read first.
    */
-  private Look look() throws IOException {
+  private SocketTables look() throws IOException {
     long beganNanos = System.nanoTime();
     Map<String, Long> underWay = new HashMap<>();
     read(
@@ -117,7 +118,7 @@ final class SocketQueues {
                 ends, Long.parseLong(queues, queues.indexOf(':') + 1, queues.length(), HEX)));
     long endNanos = System.nanoTime();
     long pauseNanos = Math.min(LOOK_PAUSE_FACTOR * (endNanos - beganNanos), LONGEST_PAUSE_NANOS);
-    return new Look(beganNanos, endNanos + pauseNanos, underWay, unread);
+    return new SocketTables(beganNanos, endNanos + pauseNanos, underWay, unread);
   }
 
   private void read(BiConsumer<String, String> row) throws IOException {

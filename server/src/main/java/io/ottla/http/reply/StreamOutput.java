@@ -34,7 +34,7 @@ public final class StreamOutput implements StreamReader {
 
   private final DataWriter writer;
   private final SlowClients slowClients;
-  private final SlowClients.Client client;
+  private final SlowClients.WatchedClient client;
   private final MemoryClaim memory;
   private final boolean chunked;
 
@@ -52,7 +52,10 @@ public final class StreamOutput implements StreamReader {
    * @param chunked whether the client understands chunks
    */
   public StreamOutput(
-      SlowClients slowClients, SlowClients.Client client, MemoryClaim memory, boolean chunked) {
+      SlowClients slowClients,
+      SlowClients.WatchedClient client,
+      MemoryClaim memory,
+      boolean chunked) {
     this.writer = client.connection().dataWriter();
     this.slowClients = slowClients;
     this.client = client;

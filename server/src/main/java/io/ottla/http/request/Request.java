@@ -2,7 +2,7 @@ package io.ottla.http.request;
 
 import io.ottla.access.caller.Principal;
 import io.ottla.access.right.Rights;
-import io.ottla.broker.poll.Caller;
+import io.ottla.broker.poll.WaitingClient;
 import io.ottla.http.body.RequestMemory;
 import io.ottla.http.form.Fields;
 import io.ottla.http.head.RequestHeaders;
@@ -36,7 +36,7 @@ public record Request(
     int bodyLengthBytes,
     RequestMemory memory,
     Principal principal,
-    Caller caller,
+    WaitingClient caller,
     StreamLimit streams) {
 
   /** Creates a request that may hold any memory, and whose client waits whatever happens. */
@@ -54,7 +54,7 @@ public record Request(
         bodyLengthBytes,
         RequestMemory.unbounded(),
         Principal.ANYBODY,
-        Caller.PATIENT,
+        WaitingClient.PATIENT,
         StreamLimit.NONE);
   }
 

@@ -15,10 +15,10 @@ record CheckJson(
     boolean equal,
     boolean complete,
     @JsonInclude(Include.NON_ABSENT) Optional<String> cursor,
-    List<Partition> partitions) {
+    List<PartitionCheckJson> partitions) {
 
   /** The result for the replicas of one partition. */
-  private record Partition(
+  private record PartitionCheckJson(
       String topic,
       int partition,
       List<Integer> brokers,
@@ -31,8 +31,8 @@ record CheckJson(
       List<Integer> differing,
       List<Damaged> damaged) {
 
-    static Partition of(PartitionCheck check) {
-      return new Partition(
+    static PartitionCheckJson of(PartitionCheck check) {
+      return new PartitionCheckJson(
           check.topic(),
           check.partition(),
           check.brokers(),
@@ -73,6 +73,6 @@ record CheckJson(
         check.equal(),
         check.complete(),
         check.next().map(CheckCursor::toString),
-        check.partitions().stream().map(Partition::of).toList());
+        check.partitions().stream().map(PartitionCheckJson::of).toList());
   }
 }

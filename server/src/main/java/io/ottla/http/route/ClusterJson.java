@@ -27,13 +27,13 @@ record ClusterJson(
     List<BrokerJson> brokers,
     Optional<String> kafka,
     Instant createdAt,
-    @JsonInclude(Include.NON_ABSENT) Optional<List<SetAside>> setAside,
-    @JsonInclude(Include.NON_ABSENT) Optional<List<Topic>> topics) {
+    @JsonInclude(Include.NON_ABSENT) Optional<List<SetAsideJson>> setAside,
+    @JsonInclude(Include.NON_ABSENT) Optional<List<TopicOutlineJson>> topics) {
 
   /** A directory that was set aside from a broker's place. */
-  private record SetAside(String path, Instant since, long sizeBytes, String reason) {
-    static SetAside of(SetAsideDirectory directory) {
-      return new SetAside(
+  private record SetAsideJson(String path, Instant since, long sizeBytes, String reason) {
+    static SetAsideJson of(SetAsideDirectory directory) {
+      return new SetAsideJson(
           directory.path().toString(),
           directory.since(),
           directory.sizeBytes(),
@@ -42,9 +42,9 @@ record ClusterJson(
   }
 
   /** A topic in the description of its cluster. */
-  private record Topic(String name, List<PartitionJson> partitions) {
-    static Topic of(TopicDescription topic) {
-      return new Topic(topic.name(), PartitionJson.of(topic));
+  private record TopicOutlineJson(String name, List<PartitionJson> partitions) {
+    static TopicOutlineJson of(TopicDescription topic) {
+      return new TopicOutlineJson(topic.name(), PartitionJson.of(topic));
     }
   }
 
@@ -64,7 +64,7 @@ record ClusterJson(
         cluster.brokers().stream().map(BrokerJson::of).toList(),
         cluster.kafka(),
         Instant.ofEpochMilli(cluster.createdAtMs()),
-        cluster.setAside().map(all -> all.stream().map(SetAside::of).toList()),
-        cluster.topics().map(all -> all.stream().map(Topic::of).toList()));
+        cluster.setAside().map(all -> all.stream().map(SetAsideJson::of).toList()),
+        cluster.topics().map(all -> all.stream().map(TopicOutlineJson::of).toList()));
   }
 }

@@ -3,8 +3,8 @@ package io.ottla.http.route;
 import io.ottla.broker.consumer.ConsumerDescription;
 import io.ottla.broker.consumer.ConsumerMembership;
 import io.ottla.broker.consumer.ConsumerSettings;
-import io.ottla.broker.fetch.StartFrom;
-import io.ottla.broker.poll.PollResult.TopicPartition;
+import io.ottla.broker.poll.PollResult.NamedPartition;
+import io.ottla.groups.state.StartFrom;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -25,8 +25,8 @@ record ConsumerJson(
     Optional<Boolean> autoCommit,
     boolean active,
     int generation,
-    List<TopicPartition> assignment,
-    List<TopicPartition> revoking,
+    List<NamedPartition> assignment,
+    List<NamedPartition> revoking,
     Instant createdAt) {
 
   static ConsumerJson of(ConsumerDescription consumer) {

@@ -8,11 +8,11 @@ import io.ottla.broker.UseCases;
 import io.ottla.broker.consumer.ConsumerDescription;
 import io.ottla.broker.consumer.ConsumerSettings;
 import io.ottla.broker.consumer.ConsumerSummary;
-import io.ottla.broker.consumer.ConsumerSummary.Client;
+import io.ottla.broker.consumer.ConsumerSummary.ClientSummary;
 import io.ottla.broker.consumer.Consumers;
-import io.ottla.broker.fetch.StartFrom;
 import io.ottla.broker.offset.SeekRequest;
 import io.ottla.broker.poll.PollEvents;
+import io.ottla.groups.state.StartFrom;
 import io.ottla.http.form.Fields;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.ProblemException;
@@ -100,8 +100,8 @@ public final class ConsumerRoutes {
           consumer.group(),
           consumer.cluster(),
           consumer.protocol(),
-          consumer.client().map(Client::id),
-          consumer.client().map(Client::address),
+          consumer.client().map(ClientSummary::id),
+          consumer.client().map(ClientSummary::address),
           consumer.active(),
           Instant.ofEpochMilli(consumer.lastSeenMs()),
           consumer.topics(),

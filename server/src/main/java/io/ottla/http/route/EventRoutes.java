@@ -8,9 +8,9 @@ import io.ottla.broker.UseCases;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.fetch.FetchRequest;
 import io.ottla.broker.fetch.FetchResult;
-import io.ottla.broker.poll.Caller;
 import io.ottla.broker.poll.PollRequest;
 import io.ottla.broker.poll.PollResult;
+import io.ottla.broker.poll.WaitingClient;
 import io.ottla.broker.stream.EventStream;
 import io.ottla.http.body.BodyReader;
 import io.ottla.http.event.GetEvents;
@@ -47,8 +47,8 @@ public final class EventRoutes {
   }
 
   private Map<Media, Handling> publishing() {
-    PostEvents.Produce produce = (caller, events) -> use.produceEvents(caller).produce(events);
-    PostEventLines.Open open = (caller, stream) -> use.produceEvents(caller).open(stream);
+    PostEvents.Publisher produce = (caller, events) -> use.produceEvents(caller).produce(events);
+    PostEventLines.UploadOpener open = (caller, stream) -> use.produceEvents(caller).open(stream);
     return Map.of(
         Media.JSON,
         new Handling.OfWhole(
@@ -71,7 +71,7 @@ public final class EventRoutes {
     }
 
     @Override
-    public Answer<PollResult> poll(PollRequest request, Caller caller) {
+    public Answer<PollResult> poll(PollRequest request, WaitingClient caller) {
       return use.pollEvents(rights).poll(request, caller);
     }
 

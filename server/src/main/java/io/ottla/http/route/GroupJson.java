@@ -5,7 +5,7 @@ import io.ottla.broker.consumer.GroupDescription.MemberDescription;
 import io.ottla.broker.consumer.GroupDescription.OwnedPartition;
 import io.ottla.broker.consumer.GroupDescription.Summary;
 import io.ottla.broker.offset.OffsetsResult.PartitionProgress;
-import io.ottla.broker.poll.PollResult.TopicPartition;
+import io.ottla.broker.poll.PollResult.NamedPartition;
 import io.ottla.metadata.Names;
 import java.util.List;
 import java.util.Locale;
@@ -18,26 +18,26 @@ record GroupJson(
     String state,
     int generation,
     String protocol,
-    List<Member> members,
-    List<Partition> partitions,
+    List<MemberJson> members,
+    List<ProgressJson> partitions,
     long lag,
     OptionalLong lagMs,
     String offsetsTopic,
     int offsetsPartition) {
 
   /** A member of the group. */
-  private record Member(
+  private record MemberJson(
       String memberId,
       OptionalLong consumerId,
       boolean active,
       List<String> topics,
       long sessionTimeoutMs,
       boolean autoCommit,
-      List<TopicPartition> assignment,
-      List<TopicPartition> revoking) {
+      List<NamedPartition> assignment,
+      List<NamedPartition> revoking) {
 
-    static Member of(MemberDescription member) {
-      return new Member(
+    static MemberJson of(MemberDescription member) {
+      return new MemberJson(
           member.memberId(),
           member.consumerId(),
           member.active(),
@@ -50,7 +50,7 @@ record GroupJson(
   }
 
   /** The progress of the group in one partition, and the consumer that owns the partition. */
-  private record Partition(
+  private record ProgressJson(
       String topic,
       int partition,
       OptionalLong owner,
@@ -60,9 +60,9 @@ record GroupJson(
       long lag,
       OptionalLong lagMs) {
 
-    static Partition of(OwnedPartition owned) {
+    static ProgressJson of(OwnedPartition owned) {
       PartitionProgress progress = owned.progress();
-      return new Partition(
+      return new ProgressJson(
           progress.topic(),
           progress.partition(),
           owned.owner(),
@@ -82,8 +82,8 @@ record GroupJson(
         state(summary),
         summary.generation(),
         group.protocol(),
-        group.members().stream().map(Member::of).toList(),
-        group.partitions().stream().map(Partition::of).toList(),
+        group.members().stream().map(MemberJson::of).toList(),
+        group.partitions().stream().map(ProgressJson::of).toList(),
         group.lag(),
         group.lagMs(),
         Names.CONSUMER_OFFSETS,

@@ -5,7 +5,7 @@ import static io.ottla.access.right.Action.OPERATE;
 import static io.ottla.http.request.RequestHandler.orProblem;
 
 import io.ottla.broker.UseCases;
-import io.ottla.broker.consumer.DescribeGroups.Which;
+import io.ottla.broker.consumer.DescribeConsumerGroups.Which;
 import io.ottla.broker.consumer.GroupDescription;
 import io.ottla.broker.consumer.GroupDescription.Summary;
 import io.ottla.broker.consumer.GroupSummary;

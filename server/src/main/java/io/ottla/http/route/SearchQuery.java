@@ -1,9 +1,9 @@
 package io.ottla.http.route;
 
-import io.ottla.broker.fetch.StartFrom;
 import io.ottla.broker.search.EventFilter;
 import io.ottla.broker.search.SearchRequest;
 import io.ottla.broker.search.ValueTest;
+import io.ottla.groups.state.StartFrom;
 import io.ottla.http.form.Fields;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KeyPointer;

@@ -7,7 +7,7 @@ import io.ottla.access.right.Grant;
 import io.ottla.access.right.Rights;
 import io.ottla.access.right.Role;
 import io.ottla.access.token.Agreement.NotAgreedException;
-import io.ottla.access.token.RefusedException;
+import io.ottla.access.token.TokenRefusedException;
 import io.ottla.access.token.Tokens;
 import io.ottla.access.token.Tokens.Created;
 import io.ottla.http.form.Fields;
@@ -78,7 +78,7 @@ public final class TokenRoutes {
       return Reply.json(201, TokenJson.of(created.token(), Optional.of(created.secret())));
     } catch (IllegalArgumentException e) {
       throw fields.invalid("name", "is wrong: " + e.getMessage());
-    } catch (RefusedException e) {
+    } catch (TokenRefusedException e) {
       throw new ProblemException(Problem.of(409, "token_exists", e.getMessage()));
     } catch (NotAgreedException e) {
       throw notAgreed(e, "if it shows the token, revoke it, as nobody has its secret text");
@@ -139,7 +139,7 @@ public final class TokenRoutes {
     try {
       tokens.revoke(request.pathParameter(0));
       return Reply.noContent();
-    } catch (RefusedException e) {
+    } catch (TokenRefusedException e) {
       throw new ProblemException(Problem.of(404, "token_not_found", e.getMessage()));
     } catch (NotAgreedException e) {
       throw notAgreed(e, "if it does not show the token, it is revoked");

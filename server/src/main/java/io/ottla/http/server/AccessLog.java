@@ -4,7 +4,7 @@ import io.helidon.http.HeaderName;
 import io.helidon.http.HeaderNames;
 import io.ottla.http.head.RequestHead;
 import io.ottla.http.head.RequestId;
-import io.ottla.http.reply.SlowClients.Client;
+import io.ottla.http.reply.SlowClients.WatchedClient;
 import java.net.InetSocketAddress;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +33,7 @@ public final class AccessLog {
    *
    * @param request the request; null if its head could not be read
    */
-  static void write(@Nullable RequestHead request, Client client) {
+  static void write(@Nullable RequestHead request, WatchedClient client) {
     if (LOG.isInfoEnabled()) {
       String method = request == null ? UNKNOWN : printable(request.method());
       String path = request == null ? UNKNOWN : printable(request.target().path());
@@ -55,7 +55,7 @@ public final class AccessLog {
   }
 
   /** Returns the address of a client. */
-  static String remote(Client client) {
+  static String remote(WatchedClient client) {
     return client.connection().remotePeer().address() instanceof InetSocketAddress address
         ? address.getAddress().getHostAddress()
         : UNKNOWN;

@@ -6,9 +6,9 @@ import io.ottla.access.caller.Principal;
 import io.ottla.access.right.Action;
 import io.ottla.http.caller.AuditEntries;
 import io.ottla.http.caller.AuditEntry;
-import io.ottla.http.caller.AuditEntry.Outcome;
+import io.ottla.http.caller.AuditEntry.AuditKind;
 import io.ottla.http.head.RequestHead;
-import io.ottla.http.reply.SlowClients.Client;
+import io.ottla.http.reply.SlowClients.WatchedClient;
 import io.ottla.http.request.Permission;
 import io.ottla.http.request.Request;
 import io.ottla.http.request.Route;
@@ -53,7 +53,7 @@ public final class AuditLog {
    */
   void write(
       RequestHead head,
-      Client client,
+      WatchedClient client,
       @Nullable Route route,
       @Nullable Principal caller,
       @Nullable Request read,
@@ -63,7 +63,7 @@ public final class AuditLog {
       AuditEntry entry =
           new AuditEntry(
               Instant.now().truncatedTo(ChronoUnit.MILLIS),
-              isDenied ? Outcome.DENIED : Outcome.CHANGED,
+              isDenied ? AuditKind.DENIED : AuditKind.CHANGED,
               caller == null ? AccessLog.UNKNOWN : AccessLog.printable(caller.name()),
               caller == null ? AccessLog.UNKNOWN : caller.credentialId(),
               AccessLog.remote(client),

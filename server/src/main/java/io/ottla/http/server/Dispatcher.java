@@ -35,7 +35,7 @@ import io.ottla.http.reply.Reply;
 import io.ottla.http.reply.ReplyHead;
 import io.ottla.http.reply.ReplyWriter;
 import io.ottla.http.reply.SlowClients;
-import io.ottla.http.reply.SlowClients.Client;
+import io.ottla.http.reply.SlowClients.WatchedClient;
 import io.ottla.http.reply.StreamBody;
 import io.ottla.http.request.ArrivingHandler;
 import io.ottla.http.request.Permission;
@@ -75,7 +75,7 @@ final class Dispatcher {
   private final MemoryShare requests;
   private final int mostBodyBytes;
   private final OpenStreams streams;
-  private final ArrivingBody.Context context;
+  private final ArrivingBody.BodyContext context;
   private final AtomicInteger inFlight = new AtomicInteger();
   private final ServerCounts counts = new ServerCounts();
   private final AuditLog audit = new AuditLog();
@@ -112,7 +112,7 @@ final class Dispatcher {
     this.streams = streams;
     this.role = new NodeRole(hosts, streams);
     this.context =
-        new ArrivingBody.Context(requests, slowClients.limits().silence(), () -> stopping);
+        new ArrivingBody.BodyContext(requests, slowClients.limits().silence(), () -> stopping);
   }
 
   /**
@@ -175,14 +175,14 @@ final class Dispatcher {
    *     for it
    * @return whether the connection may have another request
    */
-  boolean handle(RequestHead request, Client client, ClientWatch watch) {
+  boolean handle(RequestHead request, WatchedClient client, ClientWatch watch) {
     inFlight.incrementAndGet();
     var memory =
         new RequestMemory(new MemoryClaim(requests), new MemoryClaim(slowClients.answers()));
     try (memory;
         ArrivingBody body = open(request, client);
         BodyReader whole = new BodyReader(requests)) {
-      Arriving arriving = new Arriving(body, whole, watch);
+      Exchange arriving = new Exchange(body, whole, watch);
       Answerer answerer = role.answererOf(request, routes);
       Reply reply;
       try {
@@ -235,7 +235,7 @@ final class Dispatcher {
   }
 
   private Reply answerAsLeader(
-      RequestHead request, Client client, Arriving arriving, RequestMemory memory)
+      RequestHead request, WatchedClient client, Exchange arriving, RequestMemory memory)
       throws InterruptedException {
     return role.awaitGroups(request)
         ? role.proven(request, answer(request, client, arriving, memory), client)
@@ -259,13 +259,13 @@ final class Dispatcher {
   }
 
   /** Answers a request whose head cannot be read. The connection has to be closed afterwards. */
-  void refuse(Problem problem, Client client) {
+  void refuse(Problem problem, WatchedClient client) {
     inFlight.incrementAndGet();
     try {
       checkArrived(client);
-      Reply.Whole reply = Refusals.problem(problem, client.produces(), false);
+      Reply.Whole reply = RequestRefusals.problem(problem, client.produces(), false);
       counts.answered(null, reply);
-      new ReplyWriter(slowClients, client).send(reply, false, ReplyHead.Connection.CLOSES);
+      new ReplyWriter(slowClients, client).send(reply, false, ReplyHead.Persistence.CLOSES);
     } finally {
       inFlight.decrementAndGet();
     }
@@ -278,14 +278,14 @@ final class Dispatcher {
         .orElse(reply);
   }
 
-  private static ReplyHead.Connection after(RequestHead request, boolean closes) {
+  private static ReplyHead.Persistence after(RequestHead request, boolean closes) {
     if (closes) {
-      return ReplyHead.Connection.CLOSES;
+      return ReplyHead.Persistence.CLOSES;
     }
-    return request.isHttp10() ? ReplyHead.Connection.STAYS_AS_ASKED : ReplyHead.Connection.STAYS;
+    return request.isHttp10() ? ReplyHead.Persistence.STAYS_AS_ASKED : ReplyHead.Persistence.STAYS;
   }
 
-  private ArrivingBody open(RequestHead request, Client client) {
+  private ArrivingBody open(RequestHead request, WatchedClient client) {
     boolean waitsToBeAsked =
         request.headers().contains(HeaderNames.EXPECT)
             && request.headers().containsToken(HeaderValues.EXPECT_100)
@@ -304,7 +304,7 @@ final class Dispatcher {
    * Claims the request for this thread. Throws if the request was given up, so that nothing more is
    * done.
    */
-  private void checkArrived(Client client) {
+  private void checkArrived(WatchedClient client) {
     if (!slowClients.arrived(client)) {
       throw givenUp();
     }
@@ -315,7 +315,7 @@ final class Dispatcher {
   }
 
   /** A request that is being answered. Used by its own thread. */
-  private static final class Arriving {
+  private static final class Exchange {
     private final ArrivingBody body;
 
     /** The reader for a body that is read whole. */
@@ -332,7 +332,7 @@ final class Dispatcher {
     /** The request as its handler sees it; null until it has arrived. */
     private @Nullable Request read;
 
-    private Arriving(ArrivingBody body, BodyReader whole, ClientWatch watch) {
+    private Exchange(ArrivingBody body, BodyReader whole, ClientWatch watch) {
       this.body = body;
       this.whole = whole;
       this.watch = watch;
@@ -349,7 +349,7 @@ final class Dispatcher {
 
   /** Answers a request, unless it may come from a foreign web page. */
   private Reply answer(
-      RequestHead request, Client client, Arriving arriving, RequestMemory memory) {
+      RequestHead request, WatchedClient client, Exchange arriving, RequestMemory memory) {
     RequestHeaders headers = new RequestHeaders(request.headers());
     Optional<String> foreign;
     try {
@@ -358,17 +358,18 @@ final class Dispatcher {
               ? hosts.foreignOrigin(request.host(), headers)
               : hosts.check(request.host(), headers);
     } catch (ProblemException e) {
-      return Refusals.problem(e.problem(), client.produces(), false);
+      return RequestRefusals.problem(e.problem(), client.produces(), false);
     }
-    Reply reply = Refusals.forScripts(answer(request, headers, client, arriving, memory), headers);
+    Reply reply =
+        RequestRefusals.forScripts(answer(request, headers, client, arriving, memory), headers);
     return foreign.isEmpty() ? reply : reply.with(CrossOrigin.headers(foreign.get(), headers));
   }
 
   private Reply answer(
       RequestHead request,
       RequestHeaders headers,
-      Client client,
-      Arriving arriving,
+      WatchedClient client,
+      Exchange arriving,
       RequestMemory memory) {
     ArrivingBody body = arriving.body;
     BodyReader whole = arriving.whole;
@@ -382,9 +383,9 @@ final class Dispatcher {
         return Reply.allow(allow);
       }
       if (stopping || (served == null && match instanceof Match.Nothing)) {
-        throw Refusals.notServing(headers, stopping);
+        throw RequestRefusals.notServing(headers, stopping);
       }
-      Match.Found found = Refusals.found(match, request);
+      Match.Found found = RequestRefusals.found(match, request);
       arriving.route = found.route();
       if (!found.route().isSafe()) {
         hosts.checkMayChange(headers);
@@ -411,16 +412,16 @@ final class Dispatcher {
       begun = true;
       return handle(handling, read, body);
     } catch (ProblemException e) {
-      return Refusals.problem(e.problem(), produces, begun);
+      return RequestRefusals.problem(e.problem(), produces, begun);
     } catch (InvalidJsonException e) {
-      return Refusals.problem(Problem.of(e.refusal()), produces, begun);
+      return RequestRefusals.problem(Problem.of(e.refusal()), produces, begun);
     } catch (InterruptedException e) {
-      return Refusals.problem(Problem.STOPPING, produces, begun);
+      return RequestRefusals.problem(Problem.STOPPING, produces, begun);
     } catch (CloseConnectionException | DataReader.InsufficientDataAvailableException e) {
       throw e;
     } catch (RuntimeException | Error e) {
-      LOG.error("request failed: path={}", Refusals.printable(request.target().path()), e);
-      return Refusals.problem(FAILED, produces, begun);
+      LOG.error("request failed: path={}", RequestRefusals.printable(request.target().path()), e);
+      return RequestRefusals.problem(FAILED, produces, begun);
     }
   }
 
@@ -433,7 +434,7 @@ final class Dispatcher {
   }
 
   /** Authenticates the caller and checks its permission, unless the route is for anybody. */
-  private void admit(Route route, RequestHeaders headers, Client client, Arriving arriving)
+  private void admit(Route route, RequestHeaders headers, WatchedClient client, Exchange arriving)
       throws ProblemException, InterruptedException {
     Permission needed = route.permission().orElse(ADMINISTRATORS);
     if (needed instanceof Permission.None || admission.isOpen()) {

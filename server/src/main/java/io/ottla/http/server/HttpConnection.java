@@ -12,7 +12,7 @@ import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.reply.ClientWatch;
 import io.ottla.http.reply.SlowClients;
-import io.ottla.http.reply.SlowClients.Client;
+import io.ottla.http.reply.SlowClients.WatchedClient;
 import java.io.UncheckedIOException;
 import java.net.SocketAddress;
 import java.time.Duration;
@@ -24,8 +24,9 @@ import org.jspecify.annotations.Nullable;
  * One connection, which has one request after the other. Helidon accepts it, runs {@link #handle}
  * on a virtual thread of its own and closes it afterwards. Any thread may {@link #close} it.
  *
- * <p>An idle connection may be closed just when a request comes. {@link State} decides which of the
- * two is first. So no request that has begun to be handled is interrupted because it was late.
+ * <p>An idle connection may be closed just when a request comes. {@link ConnectionState} decides
+ * which of the two is first. So no request that has begun to be handled is interrupted because it
+ * was late.
  */
 final class HttpConnection implements ServerConnection {
   private static final Duration LONGEST_SILENCE = Duration.ofMillis(100);
@@ -35,7 +36,8 @@ final class HttpConnection implements ServerConnection {
   private final Dispatcher dispatcher;
   private final SlowClients slowClients;
   private final AddressShares addresses;
-  private final AtomicReference<State> state = new AtomicReference<>(State.IDLE);
+  private final AtomicReference<ConnectionState> state =
+      new AtomicReference<>(ConnectionState.IDLE);
 
   /**
    * The watch on the last request's client, which may still read from the connection. Used by the
@@ -46,7 +48,7 @@ final class HttpConnection implements ServerConnection {
   private volatile @Nullable Thread thread;
   private volatile long idleSinceNanos = System.nanoTime();
 
-  private enum State {
+  private enum ConnectionState {
     /** The connection waits for a request. */
     IDLE,
     /** The connection has a request. */
@@ -98,10 +100,11 @@ final class HttpConnection implements ServerConnection {
       boolean goesOn = true;
       while (goesOn && (watch == null || watch.awaitInput())) {
         String line = heads.awaitLine();
-        goesOn = state.compareAndSet(State.IDLE, State.BUSY) && answer(heads, line);
+        goesOn =
+            state.compareAndSet(ConnectionState.IDLE, ConnectionState.BUSY) && answer(heads, line);
         context.answered();
         idleSinceNanos = System.nanoTime();
-        goesOn &= state.compareAndSet(State.BUSY, State.IDLE);
+        goesOn &= state.compareAndSet(ConnectionState.BUSY, ConnectionState.IDLE);
       }
     } catch (DataReader.InsufficientDataAvailableException e) {
       // The client has closed the connection.
@@ -117,7 +120,7 @@ final class HttpConnection implements ServerConnection {
   }
 
   private boolean answer(HeadReader heads, String line) {
-    Client client = slowClients.begin(context, ProducingPath.isIn(line));
+    WatchedClient client = slowClients.begin(context, ProducingPath.isIn(line));
     @Nullable RequestHead head = null;
     try {
       head = heads.read(line);
@@ -141,7 +144,7 @@ final class HttpConnection implements ServerConnection {
    * nothing was appended.
    */
   private void refuseUnread(Problem problem) {
-    Client client = slowClients.begin(context, true);
+    WatchedClient client = slowClients.begin(context, true);
     try {
       refuse(problem, client);
     } finally {
@@ -150,7 +153,7 @@ final class HttpConnection implements ServerConnection {
     }
   }
 
-  private boolean refuse(Problem problem, Client client) {
+  private boolean refuse(Problem problem, WatchedClient client) {
     context.headArrived();
     dispatcher.refuse(problem, client);
     dropInput();
@@ -191,7 +194,7 @@ final class HttpConnection implements ServerConnection {
 
   @Override
   public Duration idleTime() {
-    return state.get() == State.IDLE
+    return state.get() == ConnectionState.IDLE
         ? Duration.ofNanos(System.nanoTime() - idleSinceNanos)
         : Duration.ZERO;
   }
@@ -203,7 +206,7 @@ final class HttpConnection implements ServerConnection {
    */
   @Override
   public void close(boolean interrupt) {
-    if (state.getAndSet(State.ENDED) == State.IDLE) {
+    if (state.getAndSet(ConnectionState.ENDED) == ConnectionState.IDLE) {
       try {
         context.serverSocket().close();
       } catch (UncheckedIOException e) {

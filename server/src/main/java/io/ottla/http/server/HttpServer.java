@@ -83,7 +83,7 @@ public final class HttpServer {
       int maxConnections,
       MemoryBudget memory,
       Runnable onDeaf,
-      Limits limits,
+      ClientLimits limits,
       Security security) {
     /**
      * Creates settings that fit the heap of this process. They ignore how many files the process
@@ -94,7 +94,14 @@ public final class HttpServer {
     }
 
     private Config(String host, int port, MemoryBudget memory) {
-      this(host, port, memory.connections(), memory, () -> {}, Limits.USUAL, Security.none(host));
+      this(
+          host,
+          port,
+          memory.connections(),
+          memory,
+          () -> {},
+          ClientLimits.USUAL,
+          Security.none(host));
     }
 
     /** Checks the values. */
@@ -155,7 +162,7 @@ public final class HttpServer {
    * @param reader the time in which a piece of an answer has to be taken
    * @param idle the time for which a connection may have no request, or an upload may be silent
    */
-  public record Limits(
+  public record ClientLimits(
       int streams,
       AddressLimit addressConnections,
       AddressLimit addressStreams,
@@ -164,8 +171,8 @@ public final class HttpServer {
       Duration reader,
       Duration idle) {
     /** The limits of a server for which nothing else was chosen. */
-    public static final Limits USUAL =
-        new Limits(
+    public static final ClientLimits USUAL =
+        new ClientLimits(
             Integer.MAX_VALUE,
             AddressLimit.NONE,
             AddressLimit.NONE,
@@ -204,9 +211,9 @@ public final class HttpServer {
     return start(config, SlowClients.start(patience(config)));
   }
 
-  private static SlowClients.Limits patience(Config config) {
-    Limits limits = config.limits();
-    return new SlowClients.Limits(
+  private static SlowClients.HttpTimeouts patience(Config config) {
+    ClientLimits limits = config.limits();
+    return new SlowClients.HttpTimeouts(
         limits.request(), limits.reader(), limits.idle(), config.memory().answerBytes());
   }
 
@@ -265,7 +272,7 @@ public final class HttpServer {
     return start(config, routes, patience(config));
   }
 
-  static HttpServer start(Config config, RouteTable routes, SlowClients.Limits patience) {
+  static HttpServer start(Config config, RouteTable routes, SlowClients.HttpTimeouts patience) {
     return start(config, routes, SlowClients.start(patience));
   }
 
@@ -278,7 +285,7 @@ public final class HttpServer {
   private static HttpServer start(Config config, SlowClients slowClients) {
     MemoryShare requests = new MemoryShare(config.memory().requestBytes());
     Admission admission = Admission.start(config.security().entrance());
-    Limits limits = config.limits();
+    ClientLimits limits = config.limits();
     AddressShares addresses = connections(limits.addressConnections());
     Optional<Handshakes> handshakes =
         config.security().tls().map(_ -> Handshakes.start(addresses, limits.request()));

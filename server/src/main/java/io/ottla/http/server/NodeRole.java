@@ -14,7 +14,7 @@ import io.ottla.http.relay.Relay;
 import io.ottla.http.reply.ClientWatch;
 import io.ottla.http.reply.CopiedAnswer;
 import io.ottla.http.reply.Reply;
-import io.ottla.http.reply.SlowClients.Client;
+import io.ottla.http.reply.SlowClients.WatchedClient;
 import io.ottla.http.request.Route;
 import io.ottla.http.server.RouteTable.Match;
 import java.time.Duration;
@@ -97,7 +97,7 @@ final class NodeRole {
     }
   }
 
-  /** Who answers a request. */
+  /** The node that answers a request. */
   enum Answerer {
     /** This node, whether it leads or not. */
     THIS_NODE,
@@ -137,7 +137,11 @@ final class NodeRole {
    * @throws ProblemException if no node has answered; nothing was written to the client then
    */
   boolean pass(
-      RequestHead request, ArrivingBody body, Client client, ClientWatch watch, boolean isStopping)
+      RequestHead request,
+      ArrivingBody body,
+      WatchedClient client,
+      ClientWatch watch,
+      boolean isStopping)
       throws ProblemException, InterruptedException {
     return relayFor(request, client, isStopping).pass(request, body, client, watch);
   }
@@ -152,14 +156,14 @@ final class NodeRole {
       RequestHead request,
       ArrivingBody body,
       byte[] sent,
-      Client client,
+      WatchedClient client,
       ClientWatch watch,
       boolean isStopping)
       throws ProblemException, InterruptedException {
     return relayFor(request, client, isStopping).pass(request, body, sent, client, watch);
   }
 
-  private Relay relayFor(RequestHead request, Client client, boolean isStopping)
+  private Relay relayFor(RequestHead request, WatchedClient client, boolean isStopping)
       throws ProblemException {
     Relay now = relay;
     if (now == null || isStopping || CountedInput.isPassed(client.connection())) {
@@ -187,8 +191,8 @@ final class NodeRole {
   }
 
   /** Returns the answer to a request that was neither handled here nor answered elsewhere. */
-  static Reply refusal(Problem problem, Client client) {
-    Reply refused = Refusals.problem(problem, client.produces(), false);
+  static Reply refusal(Problem problem, WatchedClient client) {
+    Reply refused = RequestRefusals.problem(problem, client.produces(), false);
     return CountedInput.isPassed(client.connection())
         ? refused.with(CopiedAnswer.NOT_LEADING, "true")
         : refused;
@@ -199,7 +203,7 @@ final class NodeRole {
    * by now. Whatever was committed needs no proof, as it is on the disks of a majority. So a
    * refusal that tells of appended events is never replaced by one that knows less.
    */
-  Reply proven(RequestHead request, Reply reply, Client client) throws InterruptedException {
+  Reply proven(RequestHead request, Reply reply, WatchedClient client) throws InterruptedException {
     Relay now = relay;
     boolean isCommitted =
         (!isRead(request) && reply.status() < 400)
@@ -210,6 +214,6 @@ final class NodeRole {
     if (reply instanceof Reply.Streamed streamed) {
       streamed.body().close();
     }
-    return Refusals.problem(Relay.notLeading(), client.produces(), false);
+    return RequestRefusals.problem(Relay.notLeading(), client.produces(), false);
   }
 }

@@ -4,7 +4,7 @@ import io.ottla.http.admission.AddressLimit;
 import io.ottla.http.admission.AddressShares;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
-import io.ottla.http.reply.SlowClients.Client;
+import io.ottla.http.reply.SlowClients.WatchedClient;
 import io.ottla.http.reply.StreamBody;
 import java.net.SocketAddress;
 import java.util.Map;
@@ -24,7 +24,7 @@ final class OpenStreams {
   private final AddressShares addresses;
 
   /** The addresses of the clients whose streams are counted. */
-  private final Map<Client, SocketAddress> clients = new ConcurrentHashMap<>();
+  private final Map<WatchedClient, SocketAddress> clients = new ConcurrentHashMap<>();
 
   /** The streams that are being written. */
   private final Set<StreamBody> bodies = ConcurrentHashMap.newKeySet();
@@ -46,7 +46,7 @@ final class OpenStreams {
    *
    * @throws ProblemException with 429 if there are too many
    */
-  void begin(Client client) throws ProblemException {
+  void begin(WatchedClient client) throws ProblemException {
     SocketAddress address = client.connection().remotePeer().address();
     if (!addresses.enter(address)) {
       throw new ProblemException(addresses.refusal());
@@ -65,7 +65,7 @@ final class OpenStreams {
   }
 
   /** Notes that a client's request is over, whether it had a stream or not. */
-  void over(Client client) {
+  void over(WatchedClient client) {
     SocketAddress address = clients.remove(client);
     if (address != null) {
       free.release();

@@ -49,7 +49,7 @@ final class ListenerContext extends SSLContext {
 
     @Override
     protected SSLSocketFactory engineGetSocketFactory() {
-      return new Sockets(of.getSocketFactory(), parameters, handshakes);
+      return new TlsSocketFactory(of.getSocketFactory(), parameters, handshakes);
     }
 
     @Override
@@ -93,12 +93,12 @@ final class ListenerContext extends SSLContext {
   }
 
   /** Puts TLS on sockets that a listener has accepted; connects to nobody. */
-  private static final class Sockets extends SSLSocketFactory {
+  private static final class TlsSocketFactory extends SSLSocketFactory {
     private final SSLSocketFactory of;
     private final SSLParameters parameters;
     private final Handshakes handshakes;
 
-    Sockets(SSLSocketFactory of, SSLParameters parameters, Handshakes handshakes) {
+    TlsSocketFactory(SSLSocketFactory of, SSLParameters parameters, Handshakes handshakes) {
       this.of = of;
       this.parameters = parameters;
       this.handshakes = handshakes;

@@ -28,7 +28,7 @@ public final class PostEventItems implements RequestHandler {
   private static final int PIECE_BYTES = 1024 * 1024;
   private static final int PIECE_EVENTS = 16 * 1024;
 
-  private final PostEventLines.Open open;
+  private final PostEventLines.UploadOpener open;
   private final RequestHandler others;
 
   /**
@@ -36,7 +36,7 @@ public final class PostEventItems implements RequestHandler {
    *
    * @param others answers requests whose body is an object, unless they have {@code items}
    */
-  public PostEventItems(PostEventLines.Open open, RequestHandler others) {
+  public PostEventItems(PostEventLines.UploadOpener open, RequestHandler others) {
     this.open = open;
     this.others = others;
   }

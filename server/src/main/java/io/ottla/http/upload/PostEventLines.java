@@ -18,17 +18,17 @@ import io.ottla.http.request.RequestHandler;
  * the outcome. A body without an event is answered with a count of 0.
  */
 public final class PostEventLines implements ArrivingHandler {
-  private final Open open;
+  private final UploadOpener open;
 
   /** Begins to append to a topic. */
   @FunctionalInterface
-  public interface Open {
+  public interface UploadOpener {
     /** Opens the stream that appends the events of one body. */
     Answer<ProduceStream> open(Rights caller, StreamRequest request) throws InterruptedException;
   }
 
   /** Creates a handler that calls {@code open}. */
-  public PostEventLines(Open open) {
+  public PostEventLines(UploadOpener open) {
     this.open = open;
   }
 

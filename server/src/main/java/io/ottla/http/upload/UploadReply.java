@@ -1,7 +1,7 @@
 package io.ottla.http.upload;
 
 import io.ottla.broker.answer.Appended;
-import io.ottla.broker.produce.ProduceStream.Extent;
+import io.ottla.broker.produce.ProduceStream.CommittedRange;
 import io.ottla.broker.produce.ProduceStream.Progress;
 import io.ottla.http.form.PartitionsJson;
 import io.ottla.http.json.JsonBuffer;
@@ -38,7 +38,7 @@ final class UploadReply {
             .withAppendedUnlessSaid(Appended.NO));
   }
 
-  private static Map<String, Object> members(Extent extent) {
+  private static Map<String, Object> members(CommittedRange extent) {
     Map<String, Object> members = new LinkedHashMap<>();
     members.put("first", extent.first());
     members.put("last", extent.last());

@@ -1,7 +1,7 @@
 package io.ottla.kafka.cluster;
 
 import io.ottla.kafka.request.Call;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import java.util.Collections;
 import org.apache.kafka.common.message.CreateAclsRequestData;
 import org.apache.kafka.common.message.CreateAclsResponseData;
@@ -23,21 +23,21 @@ final class Acls {
 
   private Acls() {}
 
-  static Reply describe(Call<DescribeAclsRequestData> call) {
-    return new Reply.Ready(
+  static Response describe(Call<DescribeAclsRequestData> call) {
+    return new Response.Ready(
         new DescribeAclsResponseData().setErrorCode(ERROR).setErrorMessage(REASON));
   }
 
-  static Reply create(Call<CreateAclsRequestData> call) {
+  static Response create(Call<CreateAclsRequestData> call) {
     var refused = new AclCreationResult().setErrorCode(ERROR).setErrorMessage(REASON);
-    return new Reply.Ready(
+    return new Response.Ready(
         new CreateAclsResponseData()
             .setResults(Collections.nCopies(call.body().creations().size(), refused)));
   }
 
-  static Reply delete(Call<DeleteAclsRequestData> call) {
+  static Response delete(Call<DeleteAclsRequestData> call) {
     var refused = new DeleteAclsFilterResult().setErrorCode(ERROR).setErrorMessage(REASON);
-    return new Reply.Ready(
+    return new Response.Ready(
         new DeleteAclsResponseData()
             .setFilterResults(Collections.nCopies(call.body().filters().size(), refused)));
   }

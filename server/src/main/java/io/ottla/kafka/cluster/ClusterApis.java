@@ -1,7 +1,7 @@
 package io.ottla.kafka.cluster;
 
 import io.ottla.kafka.request.Api;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import java.util.List;
 import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -24,7 +24,7 @@ public final class ClusterApis {
   }
 
   /** Answers that no partition is being moved. A partition keeps its replicas for ever. */
-  private static Reply noReassignments() {
-    return new Reply.Ready(new ListPartitionReassignmentsResponseData().setErrorMessage(null));
+  private static Response noReassignments() {
+    return new Response.Ready(new ListPartitionReassignmentsResponseData().setErrorMessage(null));
   }
 }

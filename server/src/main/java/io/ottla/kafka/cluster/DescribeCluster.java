@@ -2,7 +2,7 @@ package io.ottla.kafka.cluster;
 
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;
@@ -14,14 +14,14 @@ final class DescribeCluster implements Handler<DescribeClusterRequestData> {
   private static final byte BROKERS = 1;
 
   @Override
-  public Reply handle(Call<DescribeClusterRequestData> call) {
+  public Response handle(Call<DescribeClusterRequestData> call) {
     var cluster = call.seat().cluster();
     var answer =
         new DescribeClusterResponseData()
             .setClusterId(Brokers.textOf(cluster.id()))
             .setEndpointType(call.body().endpointType());
     if (call.body().endpointType() != BROKERS) {
-      return new Reply.Ready(
+      return new Response.Ready(
           answer
               .setErrorCode(Errors.MISMATCHED_ENDPOINT_TYPE.code())
               .setErrorMessage("this port belongs to a broker; there are no others"));
@@ -38,7 +38,7 @@ final class DescribeCluster implements Handler<DescribeClusterRequestData> {
                             .setBrokerId(each.id())
                             .setHost(each.host())
                             .setPort(each.port().orElseThrow())));
-    return new Reply.Ready(
+    return new Response.Ready(
         answer
             .setControllerId(brokers.controller())
             .setClusterAuthorizedOperations(

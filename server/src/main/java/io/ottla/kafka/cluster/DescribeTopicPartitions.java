@@ -2,7 +2,7 @@ package io.ottla.kafka.cluster;
 
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -29,7 +29,7 @@ final class DescribeTopicPartitions implements Handler<DescribeTopicPartitionsRe
   private static final int LARGEST_PAGE = 2_000;
 
   @Override
-  public Reply handle(Call<DescribeTopicPartitionsRequestData> call) {
+  public Response handle(Call<DescribeTopicPartitionsRequestData> call) {
     DescribeTopicPartitionsRequestData asked = call.body();
     String firstTopic = asked.cursor() == null ? "" : asked.cursor().topicName();
     int firstPartition = asked.cursor() == null ? 0 : Math.max(0, asked.cursor().partitionIndex());
@@ -43,18 +43,18 @@ final class DescribeTopicPartitions implements Handler<DescribeTopicPartitionsRe
     for (MetadataResponseTopic topic : topics) {
       int from = topic.name().equals(firstTopic) ? firstPartition : 0;
       if (room == 0) {
-        return new Reply.Ready(answer.setNextCursor(cursor(topic, from)));
+        return new Response.Ready(answer.setNextCursor(cursor(topic, from)));
       }
       List<MetadataResponsePartition> partitions = topic.partitions();
       int first = Math.min(from, partitions.size());
       int end = Math.min(partitions.size(), first + room);
       answer.topics().add(described(topic, partitions.subList(first, end)));
       if (end < partitions.size()) {
-        return new Reply.Ready(answer.setNextCursor(cursor(topic, end)));
+        return new Response.Ready(answer.setNextCursor(cursor(topic, end)));
       }
       room -= end - first;
     }
-    return new Reply.Ready(answer);
+    return new Response.Ready(answer);
   }
 
   private static Cursor cursor(MetadataResponseTopic topic, int partition) {

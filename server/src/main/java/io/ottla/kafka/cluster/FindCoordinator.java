@@ -6,7 +6,7 @@ import io.ottla.broker.serve.Permit;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import java.util.List;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
@@ -25,7 +25,7 @@ final class FindCoordinator implements Handler<FindCoordinatorRequestData> {
   private static final short BATCHED = 4;
 
   @Override
-  public Reply handle(Call<FindCoordinatorRequestData> call) {
+  public Response handle(Call<FindCoordinatorRequestData> call) {
     FindCoordinatorRequestData asked = call.body();
     Brokers brokers = Brokers.of(call.seat().cluster());
     var answer = new FindCoordinatorResponseData();
@@ -35,10 +35,10 @@ final class FindCoordinator implements Handler<FindCoordinatorRequestData> {
               .distinct()
               .map(key -> coordinator(call, brokers, key))
               .toList();
-      return new Reply.Ready(answer.setCoordinators(found));
+      return new Response.Ready(answer.setCoordinators(found));
     }
     Coordinator found = coordinator(call, brokers, asked.key());
-    return new Reply.Ready(
+    return new Response.Ready(
         answer
             .setErrorCode(found.errorCode())
             .setErrorMessage(found.errorMessage())

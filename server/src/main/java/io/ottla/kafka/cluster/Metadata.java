@@ -6,7 +6,7 @@ import io.ottla.broker.serve.Permit;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import io.ottla.metadata.ClusterView;
 import io.ottla.metadata.Names;
 import io.ottla.metadata.Topic;
@@ -51,19 +51,19 @@ final class Metadata implements Handler<MetadataRequestData> {
   }
 
   @Override
-  public Reply handle(Call<MetadataRequestData> call) {
+  public Response handle(Call<MetadataRequestData> call) {
     MetadataResponseData answer = answer(call);
     if (!call.body().allowAutoTopicCreation()) {
-      return new Reply.Ready(answer);
+      return new Response.Ready(answer);
     }
     if (call.seat().isLedElsewhere()
         && named(answer, Errors.LEADER_NOT_AVAILABLE).stream()
             .anyMatch(topic -> firstUse.wouldCreate(call, topic))) {
       // Clients ask any broker, and turn to another one only if the connection ends.
-      return new Reply.Last(answer);
+      return new Response.Last(answer);
     }
     List<String> missing = named(answer, Errors.UNKNOWN_TOPIC_OR_PARTITION);
-    return new Reply.Ready(missing.isEmpty() ? answer : afterUse(call, missing));
+    return new Response.Ready(missing.isEmpty() ? answer : afterUse(call, missing));
   }
 
   /** Returns the names with this error of which clients may create topics. */
@@ -113,7 +113,8 @@ final class Metadata implements Handler<MetadataRequestData> {
                             .setNodeId(each.id())
                             .setHost(each.host())
                             .setPort(each.port().orElseThrow())));
-    Look look = new Look(cluster, brokers, new Permit(rights, Action.DESCRIBE), call.version());
+    VisibleTopics look =
+        new VisibleTopics(cluster, brokers, new Permit(rights, Action.DESCRIBE), call.version());
     for (MetadataResponseTopic topic : look.topics(call.body())) {
       if (call.body().includeTopicAuthorizedOperations()
           && topic.errorCode() == Errors.NONE.code()) {
@@ -129,7 +130,7 @@ final class Metadata implements Handler<MetadataRequestData> {
   }
 
   /** The topics at one moment, for one request. */
-  private static final class Look {
+  private static final class VisibleTopics {
     private final ServingCluster cluster;
     private final Permit permit;
     private final short version;
@@ -140,7 +141,7 @@ final class Metadata implements Handler<MetadataRequestData> {
     private final ClusterView view;
     private final TopicPartitions partitions;
 
-    Look(ServingCluster cluster, Brokers brokers, Permit permit, short version) {
+    VisibleTopics(ServingCluster cluster, Brokers brokers, Permit permit, short version) {
       this.cluster = cluster;
       this.permit = permit;
       this.version = version;

@@ -20,18 +20,18 @@ final class TopicPartitions {
   private static final int UNKNOWN_EPOCH = -1;
 
   /** The state of each data group, number 1 first. */
-  private final List<Held> groups;
+  private final List<Placement> groups;
 
   /**
    * The leader and the replicas of a data group.
    *
    * @param leader the leading broker, or {@link Brokers#NONE}
    */
-  private record Held(int leader, int epoch, List<Integer> replicas, List<Integer> inSync) {}
+  private record Placement(int leader, int epoch, List<Integer> replicas, List<Integer> inSync) {}
 
   TopicPartitions(ServingCluster cluster, Brokers brokers) {
     int count = cluster.dataGroups().size();
-    List<Held> made = new ArrayList<>();
+    List<Placement> made = new ArrayList<>();
     for (int number = 1; number <= count; number++) {
       Optional<Leadership> leadership = cluster.shownLeader(number);
       Optional<BrokerEndpoint> leader =
@@ -41,7 +41,7 @@ final class TopicPartitions {
       List<Integer> replicas =
           ClusterLayout.replicas(number, count).stream().map(cluster::shownAs).distinct().toList();
       made.add(
-          new Held(
+          new Placement(
               leader.map(BrokerEndpoint::id).orElse(Brokers.NONE),
               leader.isPresent() && leadership.isPresent()
                   ? Math.toIntExact(leadership.get().term())
@@ -56,7 +56,7 @@ final class TopicPartitions {
   List<MetadataResponsePartition> of(Topic topic) {
     List<MetadataResponsePartition> partitions = new ArrayList<>();
     for (int partition = 0; partition < topic.partitions(); partition++) {
-      Held held = groups.get(topic.groupOfPartition().get(partition) - 1);
+      Placement held = groups.get(topic.groupOfPartition().get(partition) - 1);
       partitions.add(
           new MetadataResponsePartition()
               .setPartitionIndex(partition)

@@ -3,11 +3,11 @@ package io.ottla.kafka.fetch;
 import io.ottla.broker.fetch.AskedPartition;
 import io.ottla.broker.fetch.FetchBatches;
 import io.ottla.broker.fetch.FetchBatches.Fetching;
-import io.ottla.broker.fetch.FetchBatches.Wanted;
+import io.ottla.broker.fetch.FetchBatches.WantedBatches;
 import io.ottla.broker.fetch.ReadBuffers;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,10 +34,10 @@ final class Fetch implements Handler<FetchRequestData> {
   }
 
   @Override
-  public Reply handle(Call<FetchRequestData> call) throws InterruptedException {
+  public Response handle(Call<FetchRequestData> call) throws InterruptedException {
     FetchRequestData request = call.body();
     if (request.sessionId() != 0 && request.sessionEpoch() > 0) {
-      return new Reply.Ready(
+      return new Response.Ready(
           new FetchResponseData().setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code()));
     }
     Fetching fetching =
@@ -47,22 +47,23 @@ final class Fetch implements Handler<FetchRequestData> {
                 call.seat().cluster(),
                 call.seat().brokerId(),
                 wanted(request, call.version()),
-                new FetchBatches.Limits(
+                new FetchBatches.FetchLimits(
                     Math.max(0, request.minBytes()),
                     request.maxBytes(),
                     Duration.ofMillis(Math.max(0, request.maxWaitMs()))));
     return fetching.waits()
-        ? new Reply.Pending(() -> read(call, fetching), fetching::endWait)
+        ? new Response.Pending(() -> read(call, fetching), fetching::endWait)
         : read(call, fetching);
   }
 
-  private Reply read(Call<FetchRequestData> call, Fetching fetching) throws InterruptedException {
-    ReadBuffers.Lease lease = buffers.lease();
+  private Response read(Call<FetchRequestData> call, Fetching fetching)
+      throws InterruptedException {
+    ReadBuffers.BufferLease lease = buffers.lease();
     boolean answered = false;
     try {
       FetchResponseData answer = new FetchAnswer(call).of(fetching.read(lease));
       answered = true;
-      return new Reply.Ready(answer, lease::close);
+      return new Response.Ready(answer, lease::close);
     } finally {
       if (!answered) {
         lease.close();
@@ -70,12 +71,12 @@ final class Fetch implements Handler<FetchRequestData> {
     }
   }
 
-  private static List<Wanted> wanted(FetchRequestData request, short version) {
-    List<Wanted> wanted = new ArrayList<>();
+  private static List<WantedBatches> wanted(FetchRequestData request, short version) {
+    List<WantedBatches> wanted = new ArrayList<>();
     for (FetchTopic topic : request.topics()) {
       for (FetchPartition partition : topic.partitions()) {
         wanted.add(
-            new Wanted(
+            new WantedBatches(
                 asked(topic, partition, version),
                 partition.fetchOffset(),
                 partition.partitionMaxBytes()));

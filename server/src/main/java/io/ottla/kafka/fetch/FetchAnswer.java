@@ -1,7 +1,7 @@
 package io.ottla.kafka.fetch;
 
 import io.ottla.broker.fetch.Absence;
-import io.ottla.broker.fetch.FetchBatches.Found;
+import io.ottla.broker.fetch.FetchBatches.FetchedPartition;
 import io.ottla.broker.serve.BrokerEndpoint;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.wire.Records;
@@ -47,8 +47,8 @@ final class FetchAnswer {
   }
 
   /** Returns the answer; {@code found} has an element for each partition of the request. */
-  FetchResponseData of(List<Found> found) {
-    Iterator<Found> next = found.iterator();
+  FetchResponseData of(List<FetchedPartition> found) {
+    Iterator<FetchedPartition> next = found.iterator();
     List<FetchableTopicResponse> topics = new ArrayList<>();
     for (FetchTopic topic : call.body().topics()) {
       List<PartitionData> partitions = new ArrayList<>();
@@ -64,12 +64,12 @@ final class FetchAnswer {
     return answer.setResponses(topics);
   }
 
-  private PartitionData data(int partition, Found found) {
+  private PartitionData data(int partition, FetchedPartition found) {
     PartitionData data = new PartitionData().setPartitionIndex(partition);
     switch (found) {
-      case Found.Batches batches when batches.hasZstd() && call.version() < ZSTD ->
+      case FetchedPartition.Batches batches when batches.hasZstd() && call.version() < ZSTD ->
           fail(data, Errors.UNSUPPORTED_COMPRESSION_TYPE);
-      case Found.Batches batches -> {
+      case FetchedPartition.Batches batches -> {
         data.setHighWatermark(batches.endOffset())
             .setLastStableOffset(batches.endOffset())
             .setLogStartOffset(batches.startOffset())
@@ -77,9 +77,9 @@ final class FetchAnswer {
                 call.body().isolationLevel() == READ_COMMITTED ? List.of() : null);
         Records.put(batches.bytes(), data);
       }
-      case Found.OutOfRange _ -> fail(data, Errors.OFFSET_OUT_OF_RANGE);
-      case Found.Damaged _ -> fail(data, Errors.CORRUPT_MESSAGE);
-      case Found.Absent(Absence absence) -> {
+      case FetchedPartition.OutOfRange _ -> fail(data, Errors.OFFSET_OUT_OF_RANGE);
+      case FetchedPartition.Damaged _ -> fail(data, Errors.CORRUPT_MESSAGE);
+      case FetchedPartition.Absent(Absence absence) -> {
         fail(data, PartitionErrors.of(absence));
         absence.leader().ifPresent(leader -> name(leader, data));
       }

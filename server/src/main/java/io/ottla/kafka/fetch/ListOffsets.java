@@ -1,11 +1,11 @@
 package io.ottla.kafka.fetch;
 
 import io.ottla.broker.fetch.AskedPartition;
-import io.ottla.broker.fetch.FindOffsets.Found;
-import io.ottla.broker.fetch.FindOffsets.Wanted;
+import io.ottla.broker.fetch.FindOffsets.FoundOffset;
+import io.ottla.broker.fetch.FindOffsets.WantedOffset;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -30,7 +30,7 @@ final class ListOffsets implements Handler<ListOffsetsRequestData> {
   private static final short EPOCHS = 4;
 
   @Override
-  public Reply handle(Call<ListOffsetsRequestData> call) {
+  public Response handle(Call<ListOffsetsRequestData> call) {
     List<ListOffsetsTopicResponse> topics = new ArrayList<>();
     for (ListOffsetsTopic topic : call.body().topics()) {
       List<ListOffsetsPartitionResponse> partitions = new ArrayList<>();
@@ -39,7 +39,7 @@ final class ListOffsets implements Handler<ListOffsetsRequestData> {
       }
       topics.add(new ListOffsetsTopicResponse().setName(topic.name()).setPartitions(partitions));
     }
-    return new Reply.Ready(new ListOffsetsResponseData().setTopics(topics));
+    return new Response.Ready(new ListOffsetsResponseData().setTopics(topics));
   }
 
   private static ListOffsetsPartitionResponse answer(
@@ -49,40 +49,43 @@ final class ListOffsets implements Handler<ListOffsetsRequestData> {
             topic,
             partition.partitionIndex(),
             PartitionErrors.epoch(partition.currentLeaderEpoch()));
-    Found found =
+    FoundOffset found =
         call.useCases()
             .findOffsets(call.rights())
             .find(
                 call.seat().cluster(),
                 call.seat().brokerId(),
                 asked,
-                wanted(partition.timestamp()).orElse(new Wanted.Latest()));
+                wanted(partition.timestamp()).orElse(new WantedOffset.Latest()));
     ListOffsetsPartitionResponse answer =
         new ListOffsetsPartitionResponse().setPartitionIndex(partition.partitionIndex());
     return switch (found) {
-      case Found.At _ when wanted(partition.timestamp()).isEmpty() -> answer;
-      case Found.At(long offset, long timestampMs, int epoch) -> {
+      case FoundOffset.At _ when wanted(partition.timestamp()).isEmpty() -> answer;
+      case FoundOffset.At(long offset, long timestampMs, int epoch) -> {
         answer.setOffset(offset).setTimestamp(timestampMs);
         yield call.version() < EPOCHS ? answer : answer.setLeaderEpoch(epoch);
       }
-      case Found.Nothing() -> answer;
-      case Found.Absent absent -> answer.setErrorCode(PartitionErrors.of(absent.absence()).code());
-      case Found.Damaged _ -> answer.setErrorCode(Errors.CORRUPT_MESSAGE.code());
+      case FoundOffset.Nothing() -> answer;
+      case FoundOffset.Absent absent ->
+          answer.setErrorCode(PartitionErrors.of(absent.absence()).code());
+      case FoundOffset.Damaged _ -> answer.setErrorCode(Errors.CORRUPT_MESSAGE.code());
     };
   }
 
   /** Returns what a time stands for; empty for the ends of storage that does not exist here. */
-  private static Optional<Wanted> wanted(long timestamp) {
+  private static Optional<WantedOffset> wanted(long timestamp) {
     if (timestamp == LATEST_TIERED || timestamp == EARLIEST_PENDING_UPLOAD) {
       return Optional.empty();
     }
     if (timestamp == LATEST) {
-      return Optional.of(new Wanted.Latest());
+      return Optional.of(new WantedOffset.Latest());
     }
     if (timestamp == EARLIEST || timestamp == EARLIEST_LOCAL) {
-      return Optional.of(new Wanted.Earliest());
+      return Optional.of(new WantedOffset.Earliest());
     }
     return Optional.of(
-        timestamp == LARGEST_TIME ? new Wanted.LargestTime() : new Wanted.Since(timestamp));
+        timestamp == LARGEST_TIME
+            ? new WantedOffset.LargestTime()
+            : new WantedOffset.Since(timestamp));
   }
 }

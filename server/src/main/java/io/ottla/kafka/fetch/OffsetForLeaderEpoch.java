@@ -1,10 +1,10 @@
 package io.ottla.kafka.fetch;
 
 import io.ottla.broker.fetch.AskedPartition;
-import io.ottla.broker.fetch.FindOffsets.Found;
+import io.ottla.broker.fetch.FindOffsets.FoundOffset;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
@@ -21,7 +21,7 @@ import org.apache.kafka.common.protocol.Errors;
  */
 final class OffsetForLeaderEpoch implements Handler<OffsetForLeaderEpochRequestData> {
   @Override
-  public Reply handle(Call<OffsetForLeaderEpochRequestData> call) {
+  public Response handle(Call<OffsetForLeaderEpochRequestData> call) {
     OffsetForLeaderEpochResponseData answer = new OffsetForLeaderEpochResponseData();
     for (OffsetForLeaderTopic topic : call.body().topics()) {
       List<EpochEndOffset> partitions = new ArrayList<>();
@@ -32,7 +32,7 @@ final class OffsetForLeaderEpoch implements Handler<OffsetForLeaderEpochRequestD
           .topics()
           .add(new OffsetForLeaderTopicResult().setTopic(topic.topic()).setPartitions(partitions));
     }
-    return new Reply.Ready(answer);
+    return new Response.Ready(answer);
   }
 
   private static EpochEndOffset answer(
@@ -47,10 +47,12 @@ final class OffsetForLeaderEpoch implements Handler<OffsetForLeaderEpochRequestD
         .findOffsets(call.rights())
         .endOfEpoch(
             call.seat().cluster(), call.seat().brokerId(), asked, partition.leaderEpoch())) {
-      case Found.At(long offset, _, int epoch) -> answer.setEndOffset(offset).setLeaderEpoch(epoch);
-      case Found.Nothing() -> answer;
-      case Found.Absent absent -> answer.setErrorCode(PartitionErrors.of(absent.absence()).code());
-      case Found.Damaged _ -> answer.setErrorCode(Errors.CORRUPT_MESSAGE.code());
+      case FoundOffset.At(long offset, _, int epoch) ->
+          answer.setEndOffset(offset).setLeaderEpoch(epoch);
+      case FoundOffset.Nothing() -> answer;
+      case FoundOffset.Absent absent ->
+          answer.setErrorCode(PartitionErrors.of(absent.absence()).code());
+      case FoundOffset.Damaged _ -> answer.setErrorCode(Errors.CORRUPT_MESSAGE.code());
     };
   }
 }

@@ -1,6 +1,6 @@
 package io.ottla.kafka.group;
 
-import io.ottla.groups.classic.ClassicRequest.NamedPartition;
+import io.ottla.groups.classic.ClassicRequest.CommittedPartition;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -43,8 +43,8 @@ final class ConsumerBytes {
   }
 
   /** Returns the partitions of an assignment; none if it is not a consumer's. */
-  static List<NamedPartition> partitions(byte[] assignment) {
-    List<NamedPartition> partitions = new ArrayList<>();
+  static List<CommittedPartition> partitions(byte[] assignment) {
+    List<CommittedPartition> partitions = new ArrayList<>();
     try {
       ByteBuffer bytes = ByteBuffer.wrap(assignment);
       short version =
@@ -52,7 +52,9 @@ final class ConsumerBytes {
       for (var topic :
           new ConsumerProtocolAssignment(new ByteBufferAccessor(bytes), version)
               .assignedPartitions()) {
-        topic.partitions().forEach(one -> partitions.add(new NamedPartition(topic.topic(), one)));
+        topic
+            .partitions()
+            .forEach(one -> partitions.add(new CommittedPartition(topic.topic(), one)));
       }
       return List.copyOf(partitions);
     } catch (RuntimeException e) {
@@ -66,7 +68,7 @@ final class ConsumerBytes {
   }
 
   /** Returns the bytes of an assignment of these partitions. */
-  static byte[] assignment(Collection<NamedPartition> partitions) {
+  static byte[] assignment(Collection<CommittedPartition> partitions) {
     Map<String, List<Integer>> byTopic = new TreeMap<>();
     partitions.forEach(
         one -> byTopic.computeIfAbsent(one.topic(), _ -> new ArrayList<>()).add(one.partition()));

@@ -9,7 +9,7 @@ import io.ottla.groups.state.Member;
 import io.ottla.groups.state.Ownership;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -33,8 +33,8 @@ final class ConsumerGroupDescribe implements Handler<ConsumerGroupDescribeReques
   private static final byte CONSUMER_MEMBER = 1;
 
   @Override
-  public Reply handle(Call<ConsumerGroupDescribeRequestData> call) {
-    return new Reply.Ready(
+  public Response handle(Call<ConsumerGroupDescribeRequestData> call) {
+    return new Response.Ready(
         new ConsumerGroupDescribeResponseData()
             .setGroups(
                 call.body().groupIds().stream()

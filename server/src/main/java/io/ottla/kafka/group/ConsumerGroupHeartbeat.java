@@ -11,7 +11,7 @@ import io.ottla.groups.ConsumerRequest;
 import io.ottla.groups.state.TopicPartition;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -36,7 +36,7 @@ final class ConsumerGroupHeartbeat implements Handler<ConsumerGroupHeartbeatRequ
   static final String ASSIGNOR = "uniform";
 
   @Override
-  public Reply handle(Call<ConsumerGroupHeartbeatRequestData> call) {
+  public Response handle(Call<ConsumerGroupHeartbeatRequestData> call) {
     ConsumerGroupHeartbeatRequestData asked = call.body();
     Optional<Errors> elsewhere = GroupErrors.elsewhere(call.seat(), asked.groupId());
     if (elsewhere.isPresent()) {
@@ -75,7 +75,7 @@ final class ConsumerGroupHeartbeat implements Handler<ConsumerGroupHeartbeatRequ
       Errors error = GroupErrors.of(answer);
       return refused(error, error.message());
     }
-    return new Reply.Ready(
+    return new Response.Ready(
         new ConsumerGroupHeartbeatResponseData()
             .setMemberId(memberId)
             .setMemberEpoch(place.get().epoch())
@@ -115,8 +115,8 @@ final class ConsumerGroupHeartbeat implements Handler<ConsumerGroupHeartbeatRequ
     return new Assignment().setTopicPartitions(topics);
   }
 
-  private static Reply refused(Errors error, String message) {
-    return new Reply.Ready(
+  private static Response refused(Errors error, String message) {
+    return new Response.Ready(
         new ConsumerGroupHeartbeatResponseData()
             .setErrorCode(error.code())
             .setErrorMessage(message));

@@ -5,7 +5,7 @@ import io.ottla.broker.answer.Done;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
@@ -15,7 +15,7 @@ import org.apache.kafka.common.protocol.Errors;
 /** Deletes groups without active members, with their commits. Stateless. */
 final class DeleteGroups implements Handler<DeleteGroupsRequestData> {
   @Override
-  public Reply handle(Call<DeleteGroupsRequestData> call) {
+  public Response handle(Call<DeleteGroupsRequestData> call) {
     var results = new DeletableGroupResultCollection();
     call.body().groupsNames().stream()
         .distinct()
@@ -25,7 +25,7 @@ final class DeleteGroups implements Handler<DeleteGroupsRequestData> {
                   GroupErrors.elsewhere(call.seat(), name).orElseGet(() -> delete(call, name));
               results.add(new DeletableGroupResult().setGroupId(name).setErrorCode(error.code()));
             });
-    return new Reply.Ready(new DeleteGroupsResponseData().setResults(results));
+    return new Response.Ready(new DeleteGroupsResponseData().setResults(results));
   }
 
   private static Errors delete(Call<DeleteGroupsRequestData> call, String name) {

@@ -5,11 +5,11 @@ import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.membership.CoordinatedGroup;
 import io.ottla.groups.classic.ClassicDescription;
-import io.ottla.groups.classic.ClassicRequest.NamedPartition;
+import io.ottla.groups.classic.ClassicRequest.CommittedPartition;
 import io.ottla.groups.state.Member;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
@@ -27,8 +27,8 @@ final class DescribeGroups implements Handler<DescribeGroupsRequestData> {
   private static final short NOT_FOUND = 6;
 
   @Override
-  public Reply handle(Call<DescribeGroupsRequestData> call) {
-    return new Reply.Ready(
+  public Response handle(Call<DescribeGroupsRequestData> call) {
+    return new Response.Ready(
         new DescribeGroupsResponseData()
             .setGroups(
                 call.body().groups().stream()
@@ -87,7 +87,7 @@ final class DescribeGroups implements Handler<DescribeGroupsRequestData> {
                             .toList()));
   }
 
-  private static DescribedGroupMember member(ClassicDescription.MemberDescription member) {
+  private static DescribedGroupMember member(ClassicDescription.DescribedMember member) {
     return new DescribedGroupMember()
         .setMemberId(member.memberId())
         .setGroupInstanceId(member.instanceId().orElse(null))
@@ -98,9 +98,9 @@ final class DescribeGroups implements Handler<DescribeGroupsRequestData> {
   }
 
   private static DescribedGroupMember member(Member member) {
-    List<NamedPartition> owned =
+    List<CommittedPartition> owned =
         member.owned().entrySet().stream()
-            .map(one -> new NamedPartition(one.getValue().topic(), one.getKey().partition()))
+            .map(one -> new CommittedPartition(one.getValue().topic(), one.getKey().partition()))
             .toList();
     return new DescribedGroupMember()
         .setMemberId(member.id())

@@ -1,10 +1,10 @@
 package io.ottla.kafka.group;
 
 import io.ottla.groups.classic.ClassicRequest;
-import io.ottla.groups.classic.ClassicRequest.Caller;
+import io.ottla.groups.classic.ClassicRequest.RequestingMember;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import java.util.Optional;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.HeartbeatResponseData;
@@ -13,11 +13,11 @@ import org.apache.kafka.common.protocol.Errors;
 /** Keeps a member's session alive, and tells the member when to join again. Stateless. */
 final class Heartbeat implements Handler<HeartbeatRequestData> {
   @Override
-  public Reply handle(Call<HeartbeatRequestData> call) {
+  public Response handle(Call<HeartbeatRequestData> call) {
     HeartbeatRequestData asked = call.body();
     Errors error =
         GroupErrors.elsewhere(call.seat(), asked.groupId()).orElseGet(() -> heartbeat(call));
-    return new Reply.Ready(new HeartbeatResponseData().setErrorCode(error.code()));
+    return new Response.Ready(new HeartbeatResponseData().setErrorCode(error.code()));
   }
 
   private static Errors heartbeat(Call<HeartbeatRequestData> call) {
@@ -25,7 +25,7 @@ final class Heartbeat implements Handler<HeartbeatRequestData> {
     var request =
         new ClassicRequest.Heartbeat(
             asked.groupId(),
-            new Caller(asked.memberId(), Optional.ofNullable(asked.groupInstanceId())),
+            new RequestingMember(asked.memberId(), Optional.ofNullable(asked.groupInstanceId())),
             asked.generationId());
     return GroupErrors.of(
         call.useCases().groupMembership(call.rights()).heartbeat(call.seat().cluster(), request));

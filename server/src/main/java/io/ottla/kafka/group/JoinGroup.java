@@ -2,12 +2,12 @@ package io.ottla.kafka.group;
 
 import io.ottla.groups.classic.ClassicReply.Joined;
 import io.ottla.groups.classic.ClassicRequest;
-import io.ottla.groups.classic.ClassicRequest.Caller;
-import io.ottla.groups.classic.ClassicRequest.Client;
+import io.ottla.groups.classic.ClassicRequest.JoiningClient;
 import io.ottla.groups.classic.ClassicRequest.Protocol;
+import io.ottla.groups.classic.ClassicRequest.RequestingMember;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,16 +33,16 @@ final class JoinGroup implements Handler<JoinGroupRequestData> {
   private static final int MOST_NAME_CHARS = 249;
 
   @Override
-  public Reply handle(Call<JoinGroupRequestData> call) throws InterruptedException {
+  public Response handle(Call<JoinGroupRequestData> call) throws InterruptedException {
     JoinGroupRequestData asked = call.body();
     Optional<Errors> elsewhere = GroupErrors.elsewhere(call.seat(), asked.groupId());
     if (elsewhere.isPresent()) {
-      return new Reply.Ready(refused(call, elsewhere.get(), asked.memberId()));
+      return new Response.Ready(refused(call, elsewhere.get(), asked.memberId()));
     }
     ClassicRequest.Join request = request(call);
     var answer =
         call.useCases().groupMembership(call.rights()).join(call.seat().cluster(), request);
-    return new Reply.Ready(
+    return new Response.Ready(
         GroupErrors.value(answer)
             .map(joined -> joined(call, joined))
             .orElseGet(
@@ -70,10 +70,10 @@ final class JoinGroup implements Handler<JoinGroupRequestData> {
         asked.rebalanceTimeoutMs() < 0 ? asked.sessionTimeoutMs() : asked.rebalanceTimeoutMs();
     return new ClassicRequest.Join(
         asked.groupId(),
-        new Caller(asked.memberId(), instance),
+        new RequestingMember(asked.memberId(), instance),
         cut(instance.orElse(client)) + "-" + UUID.randomUUID(),
         call.version() >= ID_FIRST,
-        new Client(client, host(call.client()), asked.sessionTimeoutMs(), rebalanceMs),
+        new JoiningClient(client, host(call.client()), asked.sessionTimeoutMs(), rebalanceMs),
         asked.protocolType(),
         protocols);
   }

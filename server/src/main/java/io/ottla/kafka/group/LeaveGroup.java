@@ -3,10 +3,10 @@ package io.ottla.kafka.group;
 import io.ottla.groups.classic.ClassicRefusal;
 import io.ottla.groups.classic.ClassicReply.Left;
 import io.ottla.groups.classic.ClassicRequest;
-import io.ottla.groups.classic.ClassicRequest.Caller;
+import io.ottla.groups.classic.ClassicRequest.RequestingMember;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -22,20 +22,23 @@ final class LeaveGroup implements Handler<LeaveGroupRequestData> {
   private static final short BATCHED = 3;
 
   @Override
-  public Reply handle(Call<LeaveGroupRequestData> call) {
+  public Response handle(Call<LeaveGroupRequestData> call) {
     LeaveGroupRequestData asked = call.body();
     boolean isBatched = call.version() >= BATCHED;
     List<MemberIdentity> members =
         isBatched ? asked.members() : List.of(new MemberIdentity().setMemberId(asked.memberId()));
     Optional<Errors> elsewhere = GroupErrors.elsewhere(call.seat(), asked.groupId());
     if (elsewhere.isPresent()) {
-      return new Reply.Ready(new LeaveGroupResponseData().setErrorCode(elsewhere.get().code()));
+      return new Response.Ready(new LeaveGroupResponseData().setErrorCode(elsewhere.get().code()));
     }
     var request =
         new ClassicRequest.Leave(
             asked.groupId(),
             members.stream()
-                .map(m -> new Caller(m.memberId(), Optional.ofNullable(m.groupInstanceId())))
+                .map(
+                    m ->
+                        new RequestingMember(
+                            m.memberId(), Optional.ofNullable(m.groupInstanceId())))
                 .toList());
     var answer =
         call.useCases().groupMembership(call.rights()).leave(call.seat().cluster(), request);
@@ -44,7 +47,7 @@ final class LeaveGroup implements Handler<LeaveGroupRequestData> {
         GroupErrors.value(answer).map(Left::results).orElse(List.of());
     if (!isBatched) {
       Errors one = results.isEmpty() ? error : error(results.getFirst());
-      return new Reply.Ready(new LeaveGroupResponseData().setErrorCode(one.code()));
+      return new Response.Ready(new LeaveGroupResponseData().setErrorCode(one.code()));
     }
     List<MemberResponse> responses = new ArrayList<>();
     for (int i = 0; i < results.size(); i++) {
@@ -54,7 +57,7 @@ final class LeaveGroup implements Handler<LeaveGroupRequestData> {
               .setGroupInstanceId(members.get(i).groupInstanceId())
               .setErrorCode(error(results.get(i)).code()));
     }
-    return new Reply.Ready(
+    return new Response.Ready(
         new LeaveGroupResponseData().setErrorCode(error.code()).setMembers(responses));
   }
 

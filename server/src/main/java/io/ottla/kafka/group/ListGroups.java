@@ -6,7 +6,7 @@ import io.ottla.broker.membership.CoordinatedGroup;
 import io.ottla.broker.serve.DataGroup;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.message.ListGroupsRequestData;
@@ -16,7 +16,7 @@ import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 /** Lists the groups that this broker coordinates. Clients ask all brokers. Stateless. */
 final class ListGroups implements Handler<ListGroupsRequestData> {
   @Override
-  public Reply handle(Call<ListGroupsRequestData> call) {
+  public Response handle(Call<ListGroupsRequestData> call) {
     List<ListedGroup> listed = new ArrayList<>();
     for (DataGroup dataGroup : call.seat().cluster().dataGroups()) {
       if (!call.seat().leads(dataGroup.number())) {
@@ -26,7 +26,7 @@ final class ListGroups implements Handler<ListGroupsRequestData> {
           .coordinatedGroups(call.rights())
           .list(call.seat().cluster(), dataGroup.number())) {
         case Answer.Refused<List<CoordinatedGroup>>(Refusal refusal) -> {
-          return new Reply.Ready(
+          return new Response.Ready(
               new ListGroupsResponseData().setErrorCode(GroupErrors.of(refusal.code()).code()));
         }
         case Answer.Ok<List<CoordinatedGroup>>(List<CoordinatedGroup> groups) ->
@@ -37,7 +37,7 @@ final class ListGroups implements Handler<ListGroupsRequestData> {
                 .forEach(listed::add);
       }
     }
-    return new Reply.Ready(new ListGroupsResponseData().setGroups(listed));
+    return new Response.Ready(new ListGroupsResponseData().setGroups(listed));
   }
 
   private static ListedGroup listed(CoordinatedGroup group) {

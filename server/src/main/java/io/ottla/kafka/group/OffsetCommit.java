@@ -3,14 +3,14 @@ package io.ottla.kafka.group;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
-import io.ottla.broker.membership.GroupOffsets.Commit;
 import io.ottla.broker.membership.GroupOffsets.CommitOutcome;
-import io.ottla.broker.membership.GroupOffsets.CommitRequest;
-import io.ottla.groups.classic.ClassicRequest.Caller;
-import io.ottla.groups.classic.ClassicRequest.NamedPartition;
+import io.ottla.broker.membership.GroupOffsets.KafkaCommit;
+import io.ottla.broker.membership.GroupOffsets.KafkaCommitRequest;
+import io.ottla.groups.classic.ClassicRequest.CommittedPartition;
+import io.ottla.groups.classic.ClassicRequest.RequestingMember;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -30,29 +30,30 @@ final class OffsetCommit implements Handler<OffsetCommitRequestData> {
   static final short TOPIC_IDS = 10;
 
   @Override
-  public Reply handle(Call<OffsetCommitRequestData> call) {
+  public Response handle(Call<OffsetCommitRequestData> call) {
     OffsetCommitRequestData asked = call.body();
     Optional<Errors> elsewhere = GroupErrors.elsewhere(call.seat(), asked.groupId());
     if (elsewhere.isPresent()) {
       return answer(asked, _ -> elsewhere.get());
     }
     TopicNames names = new TopicNames(call.seat().cluster(), call.version() >= TOPIC_IDS);
-    List<Commit> commits = new ArrayList<>();
+    List<KafkaCommit> commits = new ArrayList<>();
     for (var topic : asked.topics()) {
       String name = names.name(topic.name(), topic.topicId());
       for (var partition : topic.partitions()) {
         String metadata = partition.committedMetadata();
         commits.add(
-            new Commit(
-                new NamedPartition(name, partition.partitionIndex()),
+            new KafkaCommit(
+                new CommittedPartition(name, partition.partitionIndex()),
                 partition.committedOffset(),
                 partition.committedLeaderEpoch(),
                 metadata == null ? "" : metadata));
       }
     }
-    var caller = new Caller(asked.memberId(), Optional.ofNullable(asked.groupInstanceId()));
+    var caller =
+        new RequestingMember(asked.memberId(), Optional.ofNullable(asked.groupInstanceId()));
     var request =
-        new CommitRequest(asked.groupId(), caller, asked.generationIdOrMemberEpoch(), commits);
+        new KafkaCommitRequest(asked.groupId(), caller, asked.generationIdOrMemberEpoch(), commits);
     return switch (call.useCases().groupOffsets(call.rights()).commit(names.cluster(), request)) {
       case Answer.Refused<CommitOutcome>(Refusal refusal) ->
           answer(asked, _ -> GroupErrors.of(refusal.code()));
@@ -81,7 +82,7 @@ final class OffsetCommit implements Handler<OffsetCommitRequestData> {
   }
 
   /** Answers every partition of the request, whose errors are given by their places in it. */
-  private static Reply answer(OffsetCommitRequestData asked, IntFunction<Errors> errors) {
+  private static Response answer(OffsetCommitRequestData asked, IntFunction<Errors> errors) {
     List<OffsetCommitResponseTopic> topics = new ArrayList<>();
     int i = 0;
     for (var topic : asked.topics()) {
@@ -99,6 +100,6 @@ final class OffsetCommit implements Handler<OffsetCommitRequestData> {
               .setTopicId(topic.topicId())
               .setPartitions(partitions));
     }
-    return new Reply.Ready(new OffsetCommitResponseData().setTopics(topics));
+    return new Response.Ready(new OffsetCommitResponseData().setTopics(topics));
   }
 }

@@ -1,10 +1,10 @@
 package io.ottla.kafka.group;
 
 import io.ottla.broker.answer.RefusalCode;
-import io.ottla.groups.classic.ClassicRequest.NamedPartition;
+import io.ottla.groups.classic.ClassicRequest.CommittedPartition;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -20,23 +20,25 @@ import org.apache.kafka.common.protocol.Errors;
 /** Removes commits in topics that no active member of the group reads. Stateless. */
 final class OffsetDelete implements Handler<OffsetDeleteRequestData> {
   @Override
-  public Reply handle(Call<OffsetDeleteRequestData> call) {
+  public Response handle(Call<OffsetDeleteRequestData> call) {
     OffsetDeleteRequestData asked = call.body();
     Optional<Errors> elsewhere = GroupErrors.elsewhere(call.seat(), asked.groupId());
     if (elsewhere.isPresent()) {
-      return new Reply.Ready(new OffsetDeleteResponseData().setErrorCode(elsewhere.get().code()));
+      return new Response.Ready(
+          new OffsetDeleteResponseData().setErrorCode(elsewhere.get().code()));
     }
-    List<NamedPartition> partitions = new ArrayList<>();
+    List<CommittedPartition> partitions = new ArrayList<>();
     for (var topic : asked.topics()) {
       topic
           .partitions()
-          .forEach(one -> partitions.add(new NamedPartition(topic.name(), one.partitionIndex())));
+          .forEach(
+              one -> partitions.add(new CommittedPartition(topic.name(), one.partitionIndex())));
     }
     var answer =
         call.useCases()
             .groupOffsets(call.rights())
             .forget(call.seat().cluster(), asked.groupId(), partitions);
-    return new Reply.Ready(
+    return new Response.Ready(
         GroupErrors.value(answer)
             .map(refusals -> answer(asked, refusals.iterator()))
             .orElseGet(

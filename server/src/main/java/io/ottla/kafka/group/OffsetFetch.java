@@ -3,11 +3,11 @@ package io.ottla.kafka.group;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.membership.GroupOffsets;
-import io.ottla.groups.classic.ClassicRequest.NamedPartition;
+import io.ottla.groups.classic.ClassicRequest.CommittedPartition;
 import io.ottla.groups.state.CommittedOffset;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -39,10 +39,10 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
   private static final long NO_OFFSET = -1;
 
   @Override
-  public Reply handle(Call<OffsetFetchRequestData> call) {
+  public Response handle(Call<OffsetFetchRequestData> call) {
     OffsetFetchRequestData asked = call.body();
     if (call.version() >= BATCHED) {
-      return new Reply.Ready(
+      return new Response.Ready(
           new OffsetFetchResponseData()
               .setGroups(asked.groups().stream().map(group -> fetch(call, group)).toList()));
     }
@@ -61,7 +61,7 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
                               .setName(topic.name())
                               .setPartitionIndexes(topic.partitionIndexes())));
     }
-    return new Reply.Ready(old(call.version(), group, fetch(call, group)));
+    return new Response.Ready(old(call.version(), group, fetch(call, group)));
   }
 
   private static OffsetFetchResponseGroup fetch(
@@ -76,9 +76,9 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
     GroupOffsets offsets = call.useCases().groupOffsets(call.rights());
     Predicate<String> isShown = topic -> offsets.shows(names.cluster(), group.groupId(), topic);
     return switch (offsets.fetch(names.cluster(), group.groupId())) {
-      case Answer.Refused<SortedMap<NamedPartition, CommittedOffset>>(Refusal refusal) ->
+      case Answer.Refused<SortedMap<CommittedPartition, CommittedOffset>>(Refusal refusal) ->
           answer.setErrorCode(GroupErrors.of(refusal.code()).code());
-      case Answer.Ok<SortedMap<NamedPartition, CommittedOffset>>(var known) ->
+      case Answer.Ok<SortedMap<CommittedPartition, CommittedOffset>>(var known) ->
           answer.setTopics(
               group.topics() == null
                   ? all(known, names)
@@ -87,7 +87,7 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
   }
 
   private static List<OffsetFetchResponseTopics> all(
-      SortedMap<NamedPartition, CommittedOffset> known, TopicNames names) {
+      SortedMap<CommittedPartition, CommittedOffset> known, TopicNames names) {
     Map<String, List<OffsetFetchResponsePartitions>> byTopic = new LinkedHashMap<>();
     known.forEach(
         (partition, offset) ->
@@ -101,7 +101,7 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
 
   private static List<OffsetFetchResponseTopics> some(
       List<OffsetFetchRequestTopics> wanted,
-      SortedMap<NamedPartition, CommittedOffset> known,
+      SortedMap<CommittedPartition, CommittedOffset> known,
       TopicNames names,
       Predicate<String> isShown) {
     return wanted.stream()
@@ -115,7 +115,7 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
                   topic.name(),
                   topic.topicId(),
                   topic.partitionIndexes().stream()
-                      .map(i -> partition(i, known.get(new NamedPartition(name, i))))
+                      .map(i -> partition(i, known.get(new CommittedPartition(name, i))))
                       .map(partition -> partition.setErrorCode(error.code()))
                       .toList());
             })

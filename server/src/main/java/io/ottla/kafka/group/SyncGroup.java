@@ -3,10 +3,10 @@ package io.ottla.kafka.group;
 import io.ottla.groups.classic.ClassicReply.Synced;
 import io.ottla.groups.classic.ClassicRequest;
 import io.ottla.groups.classic.ClassicRequest.Assignment;
-import io.ottla.groups.classic.ClassicRequest.Caller;
+import io.ottla.groups.classic.ClassicRequest.RequestingMember;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
@@ -19,11 +19,11 @@ import org.apache.kafka.common.protocol.Errors;
 /** Gives a member its assignment, as soon as the leader of the group has made it. Stateless. */
 final class SyncGroup implements Handler<SyncGroupRequestData> {
   @Override
-  public Reply handle(Call<SyncGroupRequestData> call) throws InterruptedException {
+  public Response handle(Call<SyncGroupRequestData> call) throws InterruptedException {
     SyncGroupRequestData asked = call.body();
     Optional<Errors> elsewhere = GroupErrors.elsewhere(call.seat(), asked.groupId());
     if (elsewhere.isPresent()) {
-      return new Reply.Ready(new SyncGroupResponseData().setErrorCode(elsewhere.get().code()));
+      return new Response.Ready(new SyncGroupResponseData().setErrorCode(elsewhere.get().code()));
     }
     Map<String, Assignment> assignments = new HashMap<>();
     asked
@@ -38,14 +38,14 @@ final class SyncGroup implements Handler<SyncGroupRequestData> {
     var request =
         new ClassicRequest.Sync(
             asked.groupId(),
-            new Caller(asked.memberId(), Optional.ofNullable(asked.groupInstanceId())),
+            new RequestingMember(asked.memberId(), Optional.ofNullable(asked.groupInstanceId())),
             asked.generationId(),
             Optional.ofNullable(asked.protocolType()),
             Optional.ofNullable(asked.protocolName()),
             assignments);
     var answer =
         call.useCases().groupMembership(call.rights()).sync(call.seat().cluster(), request);
-    return new Reply.Ready(
+    return new Response.Ready(
         GroupErrors.value(answer)
             .map(SyncGroup::synced)
             .orElseGet(

@@ -6,7 +6,7 @@ import io.ottla.broker.answer.RefusalCode;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.ErrorCodes;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -18,19 +18,19 @@ import org.apache.kafka.common.protocol.Errors;
  */
 final class InitProducerId implements Handler<InitProducerIdRequestData> {
   @Override
-  public Reply handle(Call<InitProducerIdRequestData> call) {
+  public Response handle(Call<InitProducerIdRequestData> call) {
     InitProducerIdResponseData answer =
         new InitProducerIdResponseData().setProducerEpoch((short) -1);
     if (call.body().transactionalId() != null) {
-      return new Reply.Ready(answer.setErrorCode(Errors.UNSUPPORTED_VERSION.code()));
+      return new Response.Ready(answer.setErrorCode(Errors.UNSUPPORTED_VERSION.code()));
     }
     if (call.seat().isLedElsewhere()) {
       // After an error, Java's client asks the same broker for ever. Without a connection, it asks
       // another one.
-      return new Reply.Close("only the leading node gives out producer ids");
+      return new Response.Close("only the leading node gives out producer ids");
     }
     String cluster = call.seat().cluster().name();
-    return new Reply.Ready(
+    return new Response.Ready(
         switch (call.useCases().allocateProducerId(call.rights()).allocate(cluster)) {
           case Answer.Ok<Long>(Long id) -> answer.setProducerId(id).setProducerEpoch((short) 0);
           case Answer.Refused<Long>(Refusal refusal) ->

@@ -7,7 +7,7 @@ import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.OldestBatches;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -42,21 +42,22 @@ final class Produce implements Handler<ProduceRequestData> {
   private static final int MOST_TIMEOUT_MS = 60_000;
 
   @Override
-  public Reply handle(Call<ProduceRequestData> call) throws InterruptedException {
+  public Response handle(Call<ProduceRequestData> call) throws InterruptedException {
     ProduceRequestData request = call.body();
     long deadlineNanos =
         System.nanoTime()
             + TimeUnit.MILLISECONDS.toNanos(
                 Math.clamp(request.timeoutMs(), LEAST_TIMEOUT_MS, MOST_TIMEOUT_MS));
     ProduceAnswer answer = new ProduceAnswer(call);
-    PartitionCheck check = new PartitionCheck(call);
+    ProduceCheck check = new ProduceCheck(call);
     Errors refusal = refusalOfAll(request);
     List<Batch> batches = new ArrayList<>();
     for (TopicProduceData topic : request.topicData()) {
       answer.beginTopic(topic);
       check.beginTopic(topic);
       for (PartitionProduceData partition : topic.partitionData()) {
-        var asked = new OldestBatches.Asked(topic.name(), topic.topicId(), partition.index());
+        var asked =
+            new OldestBatches.PartitionName(topic.name(), topic.topicId(), partition.index());
         switch (refusal == null ? check.check(partition) : refused(refusal)) {
           case Checked.Sound(Batch batch) -> batches.add(expect(call, asked, batch, answer));
           case Checked.Refused refused -> {
@@ -70,10 +71,10 @@ final class Produce implements Handler<ProduceRequestData> {
         call.useCases()
             .appendBatches(call.rights())
             .begin(call.seat().cluster(), batches, deadlineNanos);
-    return new Reply.Pending(
+    return new Response.Pending(
         () -> {
           answer.complete(batches, pending.await());
-          return request.acks() == 0 ? answer.toNobody() : new Reply.Ready(answer.body());
+          return request.acks() == 0 ? answer.toNobody() : new Response.Ready(answer.body());
         });
   }
 
@@ -82,7 +83,7 @@ final class Produce implements Handler<ProduceRequestData> {
    * from a deleted topic is asked to send again, until its oldest batch is known.
    */
   private static Batch expect(
-      Call<?> call, OldestBatches.Asked asked, Batch batch, ProduceAnswer answer) {
+      Call<?> call, OldestBatches.PartitionName asked, Batch batch, ProduceAnswer answer) {
     Client client = call.client();
     Optional<BatchSequence> sequence =
         call.useCases()

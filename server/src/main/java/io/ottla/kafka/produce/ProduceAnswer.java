@@ -13,9 +13,9 @@ import io.ottla.broker.store.PartitionRead;
 import io.ottla.broker.store.PartitionReader;
 import io.ottla.broker.store.PartitionReader.Range;
 import io.ottla.kafka.request.Call;
-import io.ottla.kafka.request.OldestBatches.Asked;
+import io.ottla.kafka.request.OldestBatches.PartitionName;
 import io.ottla.kafka.request.RefusedBatches;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import io.ottla.kafka.request.Seat;
 import io.ottla.log.batch.RecordBatch;
 import io.ottla.log.batch.RecordBatches;
@@ -60,12 +60,12 @@ final class ProduceAnswer {
   private final List<Awaited> awaited = new ArrayList<>();
 
   /** The partitions that this broker did not lead when their batches came. */
-  private final List<Asked> notLed = new ArrayList<>();
+  private final List<PartitionName> notLed = new ArrayList<>();
 
   private List<PartitionProduceResponse> ofTopic = new ArrayList<>();
   private int blamed;
 
-  private record Awaited(Asked asked, PartitionProduceResponse response, Errors ofGap) {}
+  private record Awaited(PartitionName asked, PartitionProduceResponse response, Errors ofGap) {}
 
   ProduceAnswer(Call<ProduceRequestData> call) {
     this.seat = call.seat();
@@ -88,12 +88,12 @@ final class ProduceAnswer {
    *
    * @param ofGap the error if the batch does not follow its producer's last one
    */
-  void await(Asked asked, Errors ofGap) {
+  void await(PartitionName asked, Errors ofGap) {
     awaited.add(new Awaited(asked, add(asked.partition()), ofGap));
   }
 
   /** Adds a partition whose batch is refused. */
-  void refuse(Asked asked, Checked.Refused refused) {
+  void refuse(PartitionName asked, Checked.Refused refused) {
     PartitionProduceResponse response = add(asked.partition());
     if (refused.dataGroup().isPresent()) {
       notLed.add(asked);
@@ -248,15 +248,15 @@ final class ProduceAnswer {
    * Returns what a client gets that wants no answer. It learns of an error only by the end of its
    * connection, as in Kafka.
    */
-  Reply toNobody() {
+  Response toNobody() {
     for (TopicProduceResponse topic : body.responses()) {
       for (PartitionProduceResponse partition : topic.partitionResponses()) {
         if (partition.errorCode() != Errors.NONE.code()) {
-          return new Reply.Close(
+          return new Response.Close(
               "a batch without answer was not appended: " + partition.errorMessage());
         }
       }
     }
-    return new Reply.Nothing();
+    return new Response.Nothing();
   }
 }

@@ -52,6 +52,6 @@ public record Api<T extends ApiMessage>(
         call ->
             call.seat().cluster().provesLeaders(Duration.ZERO)
                 ? handler.handle(call)
-                : new Reply.Close("this node cannot prove that it still leads"));
+                : new Response.Close("this node cannot prove that it still leads"));
   }
 }

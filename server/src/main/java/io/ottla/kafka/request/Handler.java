@@ -14,5 +14,5 @@ public interface Handler<T extends ApiMessage> {
    *
    * @throws InterruptedException if the server stops; the connection is closed
    */
-  Reply handle(Call<T> call) throws InterruptedException;
+  Response handle(Call<T> call) throws InterruptedException;
 }

@@ -29,10 +29,10 @@ public final class OldestBatches {
    */
   private static final int HALF = 1 << 30;
 
-  private final Map<Asked, Lowest> lowest = new HashMap<>();
+  private final Map<PartitionName, Lowest> lowest = new HashMap<>();
 
   /** A partition as a request names it: by the name or by the id of its topic. */
-  public record Asked(String name, Uuid id, int partition) {}
+  public record PartitionName(String name, Uuid id, int partition) {}
 
   private record Lowest(UUID topicId, BatchSequence sequence) {
     boolean isOf(UUID otherTopicId, BatchSequence other) {
@@ -45,7 +45,7 @@ public final class OldestBatches {
   /**
    * Notes a batch for the topic with this id, and returns whether it is certainly the oldest one.
    */
-  public boolean isOldest(Asked asked, UUID topicId, BatchSequence batch) {
+  public boolean isOldest(PartitionName asked, UUID topicId, BatchSequence batch) {
     Lowest before = lowest.get(asked);
     boolean isAgain = before != null && before.isOf(topicId, batch);
     if (before != null
@@ -61,7 +61,7 @@ public final class OldestBatches {
   }
 
   /** Forgets the batches of a partition, as one has come that is not noted. */
-  public void forget(Asked asked) {
+  public void forget(PartitionName asked) {
     lowest.remove(asked);
   }
 }

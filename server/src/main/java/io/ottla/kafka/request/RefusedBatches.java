@@ -1,6 +1,6 @@
 package io.ottla.kafka.request;
 
-import io.ottla.kafka.request.OldestBatches.Asked;
+import io.ottla.kafka.request.OldestBatches.PartitionName;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -23,10 +23,10 @@ public final class RefusedBatches {
   private static final int MOST = 10_000;
 
   /** The number of batches that may still come behind a refused one, by partition. */
-  private final Map<Asked, Integer> behind = new HashMap<>();
+  private final Map<PartitionName, Integer> behind = new HashMap<>();
 
   /** Notes that a batch of an existing partition is to be sent again. */
-  public synchronized void refused(Asked asked) {
+  public synchronized void refused(PartitionName asked) {
     if (behind.size() == MOST) {
       behind.clear();
     }
@@ -34,12 +34,12 @@ public final class RefusedBatches {
   }
 
   /** Notes that a batch of the partition was taken, so that no refused one is before the next. */
-  public synchronized void taken(Asked asked) {
+  public synchronized void taken(PartitionName asked) {
     behind.remove(asked);
   }
 
   /** Notes a batch that has met a gap, and returns whether a refusal before it explains the gap. */
-  public synchronized boolean explainsGap(Asked asked) {
+  public synchronized boolean explainsGap(PartitionName asked) {
     Integer left = behind.remove(asked);
     if (left != null && left > 1) {
       behind.put(asked, left - 1);

@@ -4,5 +4,5 @@ package io.ottla.kafka.sasl;
 @FunctionalInterface
 interface Mechanism {
   /** Takes the client's next message. */
-  Step take(byte[] message);
+  SaslStep take(byte[] message);
 }

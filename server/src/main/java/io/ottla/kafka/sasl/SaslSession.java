@@ -77,13 +77,13 @@ public final class SaslSession {
           .setErrorMessage("The client has not said how it will show who it is.");
     }
     return switch (mechanism.take(message.authBytes())) {
-      case Step.Next(byte[] answer) -> new SaslAuthenticateResponseData().setAuthBytes(answer);
-      case Step.Known(Principal known, byte[] answer) -> {
+      case SaslStep.Next(byte[] answer) -> new SaslAuthenticateResponseData().setAuthBytes(answer);
+      case SaslStep.Known(Principal known, byte[] answer) -> {
         mechanism = null;
         caller = known;
         yield new SaslAuthenticateResponseData().setAuthBytes(answer);
       }
-      case Step.Refused(String reason) -> {
+      case SaslStep.Refused(String reason) -> {
         mechanism = null;
         Thread.sleep(entrance.attempts().pauseAfterFailure(client));
         yield new SaslAuthenticateResponseData()

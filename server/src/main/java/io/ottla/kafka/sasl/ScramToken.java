@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 final class ScramToken implements Mechanism {
   private final Entrance entrance;
   private final ScramMechanism mechanism;
-  private @Nullable Begun begun;
+  private @Nullable OpenExchange begun;
 
-  private record Begun(ScramExchange exchange, Optional<Principal> caller) {}
+  private record OpenExchange(ScramExchange exchange, Optional<Principal> caller) {}
 
   ScramToken(Entrance entrance, ScramMechanism mechanism) {
     this.entrance = entrance;
@@ -29,28 +29,28 @@ final class ScramToken implements Mechanism {
   }
 
   @Override
-  public Step take(byte[] message) {
+  public SaslStep take(byte[] message) {
     String text = new String(message, UTF_8);
     return begun == null ? begin(text) : finish(begun, text);
   }
 
-  private Step begin(String message) {
+  private SaslStep begin(String message) {
     Optional<String> name = ScramExchange.name(message);
     if (name.isEmpty()) {
-      return new Step.Refused("The client's first message is not one of SCRAM.");
+      return new SaslStep.Refused("The client's first message is not one of SCRAM.");
     }
     Optional<Claimed> claimed = entrance.claimed(name.get(), mechanism);
     ScramVerifier verifier =
         claimed.flatMap(Claimed::verifier).orElse(ScramVerifier.madeUp(mechanism, name.get()));
-    begun = new Begun(ScramExchange.begin(message, verifier), claimed.map(Claimed::caller));
-    return new Step.Next(begun.exchange().answer().getBytes(UTF_8));
+    begun = new OpenExchange(ScramExchange.begin(message, verifier), claimed.map(Claimed::caller));
+    return new SaslStep.Next(begun.exchange().answer().getBytes(UTF_8));
   }
 
-  private static Step finish(Begun begun, String message) {
+  private static SaslStep finish(OpenExchange begun, String message) {
     Optional<String> answer = begun.exchange().finish(message);
     return answer.isPresent() && begun.caller().isPresent()
-        ? new Step.Known(begun.caller().get(), answer.get().getBytes(UTF_8))
-        : new Step.Refused(
+        ? new SaslStep.Known(begun.caller().get(), answer.get().getBytes(UTF_8))
+        : new SaslStep.Refused(
             "The password is not a valid token with this user name. A token that was made without"
                 + " SCRAM needs PLAIN over TLS.");
   }

@@ -27,7 +27,7 @@ final class TokenMechanisms {
       Matcher parts = PLAIN_FORM.matcher(new String(message, UTF_8));
       return parts.matches()
           ? known(entrance, parts.group(2))
-          : new Step.Refused("The client has sent no password: it has to be a token.");
+          : new SaslStep.Refused("The client has sent no password: it has to be a token.");
     };
   }
 
@@ -39,14 +39,14 @@ final class TokenMechanisms {
           return known(entrance, field.substring(BEARER_FIELD.length()).strip());
         }
       }
-      return new Step.Refused("The client has sent no bearer token.");
+      return new SaslStep.Refused("The client has sent no bearer token.");
     };
   }
 
-  private static Step known(Entrance entrance, String token) {
+  private static SaslStep known(Entrance entrance, String token) {
     return entrance
         .admit(token)
-        .<Step>map(caller -> new Step.Known(caller, NOTHING))
-        .orElseGet(() -> new Step.Refused("The token is unknown, revoked or expired."));
+        .<SaslStep>map(caller -> new SaslStep.Known(caller, NOTHING))
+        .orElseGet(() -> new SaslStep.Refused("The token is unknown, revoked or expired."));
   }
 }

@@ -7,7 +7,7 @@ import io.ottla.kafka.group.GroupApis;
 import io.ottla.kafka.produce.ProduceApis;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import io.ottla.kafka.topic.TopicApis;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -41,7 +41,7 @@ public final class ApiTable {
             .collect(Collectors.toUnmodifiableMap(api -> api.key().id, Function.identity())));
   }
 
-  private static Reply answeredByConnection(Call<? extends ApiMessage> call) {
+  private static Response answeredByConnection(Call<? extends ApiMessage> call) {
     throw new IllegalStateException("the caller's connection has to answer " + call.body());
   }
 

@@ -3,7 +3,7 @@ package io.ottla.kafka.server;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.regex.Pattern;
@@ -43,19 +43,19 @@ final class ApiVersions implements Handler<ApiVersionsRequestData> {
   }
 
   @Override
-  public Reply handle(Call<ApiVersionsRequestData> call) {
+  public Response handle(Call<ApiVersionsRequestData> call) {
     ApiVersionsRequestData asked = call.body();
     if (call.version() >= NAMES_SOFTWARE
         && !(SOFTWARE.matcher(asked.clientSoftwareName()).matches()
             && SOFTWARE.matcher(asked.clientSoftwareVersion()).matches())) {
-      return new Reply.Ready(
+      return new Response.Ready(
           new ApiVersionsResponseData().setErrorCode(Errors.INVALID_REQUEST.code()));
     }
     ApiVersionCollection versions = new ApiVersionCollection();
     Stream.concat(Stream.of(own()), apis.stream().map(ApiVersions::versions))
         .sorted(Comparator.comparingInt(ApiVersion::apiKey))
         .forEach(versions::mustAdd);
-    return new Reply.Ready(new ApiVersionsResponseData().setApiKeys(versions));
+    return new Response.Ready(new ApiVersionsResponseData().setApiKeys(versions));
   }
 
   /**

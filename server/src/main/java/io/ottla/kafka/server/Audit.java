@@ -42,11 +42,15 @@ public interface Audit {
    * @param fields the fields of a change, as a text; empty for other requests
    * @param outcome what became of the request
    */
-  record Entry(
-      Optional<Principal> caller, InetAddress client, String api, String fields, Outcome outcome) {}
+  record AuditNote(
+      Optional<Principal> caller,
+      InetAddress client,
+      String api,
+      String fields,
+      AuditOutcome outcome) {}
 
   /** The outcome of a request. */
-  enum Outcome {
+  enum AuditOutcome {
     /** The change was made. */
     DONE,
     /** The change failed, at least in part. */
@@ -56,5 +60,5 @@ public interface Audit {
   }
 
   /** Takes note of an entry. Must not block. */
-  void add(Entry entry);
+  void add(AuditNote entry);
 }

@@ -31,18 +31,18 @@ public final class BrokerPorts implements AutoCloseable {
   private static final long RETRY_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final TopicDirectory directory;
-  private final Opener opener;
+  private final PortOpener opener;
   private final CountDownLatch closed = new CountDownLatch(1);
 
   /** The open ports. Guarded by this object, as is everything below. */
-  private final Map<Place, Open> open = new HashMap<>();
+  private final Map<BrokerKey, OpenPort> open = new HashMap<>();
 
   /** The times at which clusters without all their ports are tried again. */
   private final Map<UUID, Long> nextTryNanos = new HashMap<>();
 
   /** Opens a port. */
   @FunctionalInterface
-  public interface Opener {
+  public interface PortOpener {
     /**
      * Opens a port for a broker; 0 stands for any free one.
      *
@@ -51,26 +51,26 @@ public final class BrokerPorts implements AutoCloseable {
     KafkaListener open(Seat seat, int port) throws IOException;
   }
 
-  private record Place(UUID clusterId, int broker) {}
+  private record BrokerKey(UUID clusterId, int broker) {}
 
   /**
    * An open port.
    *
    * @param asked the number that was asked for, which may be 0
    */
-  private record Open(KafkaPorts ports, int asked, KafkaListener listener) {
+  private record OpenPort(KafkaPorts ports, int asked, KafkaListener listener) {
     boolean is(int wanted) {
       return wanted == asked || wanted == listener.port();
     }
   }
 
-  private BrokerPorts(TopicDirectory directory, Opener opener) {
+  private BrokerPorts(TopicDirectory directory, PortOpener opener) {
     this.directory = directory;
     this.opener = opener;
   }
 
   /** Opens the ports of all clusters, and keeps them as they should be until it is closed. */
-  public static BrokerPorts start(TopicDirectory directory, Opener opener) {
+  public static BrokerPorts start(TopicDirectory directory, PortOpener opener) {
     BrokerPorts ports = new BrokerPorts(directory, opener);
     ports.look();
     Loop.on(Thread.ofVirtual(), "kafka-ports", ports::turn).start();
@@ -89,11 +89,11 @@ public final class BrokerPorts implements AutoCloseable {
     if (closed.getCount() == 0) {
       return;
     }
-    Set<Place> wanted = new HashSet<>();
+    Set<BrokerKey> wanted = new HashSet<>();
     for (ServingCluster cluster : directory.clusters()) {
       cluster.entrances().ifPresent(entrances -> look(cluster, entrances, wanted));
     }
-    for (Place place : List.copyOf(open.keySet())) {
+    for (BrokerKey place : List.copyOf(open.keySet())) {
       if (!wanted.contains(place)) {
         close(place);
       }
@@ -101,17 +101,17 @@ public final class BrokerPorts implements AutoCloseable {
   }
 
   /** Opens and moves the ports of a cluster, and adds its brokers that should have one. */
-  private void look(ServingCluster cluster, Entrances entrances, Set<Place> wanted) {
+  private void look(ServingCluster cluster, Entrances entrances, Set<BrokerKey> wanted) {
     KafkaPorts ports = entrances.ports();
     List<Integer> missing = new ArrayList<>();
     for (int broker : entrances.runningHere()) {
-      Place place = new Place(cluster.id(), broker);
+      BrokerKey place = new BrokerKey(cluster.id(), broker);
       ports
           .wanted(broker)
           .ifPresent(
               port -> {
                 wanted.add(place);
-                Open now = open.get(place);
+                OpenPort now = open.get(place);
                 if (now != null && now.is(port)) {
                   noteOpen(place, now);
                 } else {
@@ -132,7 +132,7 @@ public final class BrokerPorts implements AutoCloseable {
   }
 
   /** Notes an open port again if its cluster has made another choice, and then the former one. */
-  private static void noteOpen(Place place, Open now) {
+  private static void noteOpen(BrokerKey place, OpenPort now) {
     if (now.ports().portOf(place.broker()).isEmpty()) {
       now.ports().opened(place.broker(), now.listener().port());
     }
@@ -143,13 +143,13 @@ public final class BrokerPorts implements AutoCloseable {
    * that of two servers that want the same ports one gets them all.
    */
   private void open(ServingCluster cluster, KafkaPorts ports, List<Integer> brokers) {
-    List<Place> made = new ArrayList<>();
+    List<BrokerKey> made = new ArrayList<>();
     for (int broker : brokers) {
       int port = ports.wanted(broker).orElse(KafkaPorts.ANY);
-      Place place = new Place(cluster.id(), broker);
+      BrokerKey place = new BrokerKey(cluster.id(), broker);
       try {
         KafkaListener listener = opener.open(new Seat(cluster, broker), port);
-        open.put(place, new Open(ports, port, listener));
+        open.put(place, new OpenPort(ports, port, listener));
         made.add(place);
       } catch (IOException e) {
         made.forEach(this::close);
@@ -164,7 +164,7 @@ public final class BrokerPorts implements AutoCloseable {
         return;
       }
     }
-    for (Place place : made) {
+    for (BrokerKey place : made) {
       noteOpen(place, open.get(place));
     }
     LOG.info(
@@ -173,8 +173,8 @@ public final class BrokerPorts implements AutoCloseable {
         made.stream().map(place -> open.get(place).listener().port()).toList());
   }
 
-  private void close(Place place) {
-    Open gone = open.remove(place);
+  private void close(BrokerKey place) {
+    OpenPort gone = open.remove(place);
     if (gone != null) {
       gone.ports().closed(place.broker());
       gone.listener().end();

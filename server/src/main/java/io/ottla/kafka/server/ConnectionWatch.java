@@ -1,7 +1,7 @@
 package io.ottla.kafka.server;
 
 import io.ottla.access.caller.Network;
-import io.ottla.access.caller.Shares;
+import io.ottla.access.caller.OwnerCounts;
 import io.ottla.kafka.wire.ClientTimes;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -31,10 +31,10 @@ final class ConnectionWatch implements AutoCloseable {
   /** The time in which a client has to show who it is. */
   private static final Duration UNKNOWN_FOR = Duration.ofSeconds(10);
 
-  private final Limits limits;
+  private final ConnectionLimits limits;
   private final Set<KafkaConnection> watched = ConcurrentHashMap.newKeySet();
   private final AtomicInteger open = new AtomicInteger();
-  private final Shares<Network> ofAddresses = new Shares<>();
+  private final OwnerCounts<Network> ofAddresses = new OwnerCounts<>();
 
   /** The times of the last warnings about each network; the oldest go first. Guarded by itself. */
   private final Map<Network, Long> complaints =
@@ -60,13 +60,14 @@ final class ConnectionWatch implements AutoCloseable {
    * @param request the time in which a request has to arrive
    * @param piece the time in which a client has to take a piece of an answer
    */
-  record Limits(int connections, int ofAddress, Duration idle, Duration request, Duration piece) {}
+  record ConnectionLimits(
+      int connections, int ofAddress, Duration idle, Duration request, Duration piece) {}
 
-  private ConnectionWatch(Limits limits) {
+  private ConnectionWatch(ConnectionLimits limits) {
     this.limits = limits;
   }
 
-  static ConnectionWatch start(Limits limits) {
+  static ConnectionWatch start(ConnectionLimits limits) {
     ConnectionWatch watch = new ConnectionWatch(limits);
     long everyMillis = LOOK_EVERY.toMillis();
     var _ =

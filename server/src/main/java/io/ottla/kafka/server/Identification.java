@@ -10,7 +10,7 @@ import io.ottla.broker.UseCases;
 import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.OldestBatches;
 import io.ottla.kafka.request.RefusedBatches;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import io.ottla.kafka.sasl.SaslSession;
 import io.ottla.kafka.wire.Wire;
 import java.io.IOException;
@@ -130,14 +130,14 @@ final class Identification {
   }
 
   /** Answers a request by which the client shows who it is; null for any other request. */
-  @Nullable Reply answer(ApiMessage request) throws InterruptedException {
+  @Nullable Response answer(ApiMessage request) throws InterruptedException {
     return switch (request) {
-      case SaslHandshakeRequestData asked -> new Reply.Ready(sasl.handshake(asked));
+      case SaslHandshakeRequestData asked -> new Response.Ready(sasl.handshake(asked));
       case SaslAuthenticateRequestData message -> {
         var answer = sasl.authenticate(message);
         refused = answer.errorCode() != Errors.NONE.code();
         knowBySasl();
-        yield new Reply.Ready(answer);
+        yield new Response.Ready(answer);
       }
       default -> null;
     };

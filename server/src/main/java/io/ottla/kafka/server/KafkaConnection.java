@@ -2,16 +2,16 @@ package io.ottla.kafka.server;
 
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import io.ottla.kafka.request.Seat;
 import io.ottla.kafka.wire.ClientTimes;
-import io.ottla.kafka.wire.Frame;
+import io.ottla.kafka.wire.ErrorAnswers;
+import io.ottla.kafka.wire.FrameHead;
 import io.ottla.kafka.wire.FrameReader;
 import io.ottla.kafka.wire.HttpRefusal;
 import io.ottla.kafka.wire.InvalidFrameException;
-import io.ottla.kafka.wire.Refusals;
 import io.ottla.kafka.wire.ReplyBuffer;
-import io.ottla.kafka.wire.RequestHead;
+import io.ottla.kafka.wire.RequestFrame;
 import io.ottla.kafka.wire.RequestInput;
 import io.ottla.kafka.wire.Wire;
 import java.io.EOFException;
@@ -66,7 +66,7 @@ final class KafkaConnection {
   /** Whether the next request may come after one pause. Used by the reader only. */
   private boolean pausesOnce;
 
-  /** Whether a {@link Reply.Last} was written. Used by the reader only. */
+  /** Whether a {@link Response.Last} was written. Used by the reader only. */
   private boolean isAnsweredLast;
 
   KafkaConnection(Wire wire, Seat seat, Service service) {
@@ -124,7 +124,7 @@ final class KafkaConnection {
   }
 
   private void serve() throws IOException, InterruptedException {
-    Frame frame = next();
+    RequestFrame frame = next();
     while (frame != null && begin()) {
       boolean isBare = answer(frame);
       if (caller.isRefused() || isAnsweredLast) {
@@ -144,14 +144,14 @@ final class KafkaConnection {
     }
   }
 
-  private @Nullable Frame next() throws IOException {
+  private @Nullable RequestFrame next() throws IOException {
     return frames.next(key -> caller.limited(service.apis().mostBytes(key)));
   }
 
   /** Lets a client of Kafka 0.10 show who it is. Its messages for this have no head. */
   private void identifyBare() throws IOException, InterruptedException {
     while (caller.isUnderWay()) {
-      try (Frame message = frames.nextToken(caller.limited(Short.MAX_VALUE))) {
+      try (RequestFrame message = frames.nextToken(caller.limited(Short.MAX_VALUE))) {
         if (message == null) {
           throw new EOFException("the client has left before it was known");
         }
@@ -200,8 +200,8 @@ final class KafkaConnection {
   }
 
   /** Answers a request. Returns whether the next message will have no head. */
-  private boolean answer(Frame frame) throws IOException, InterruptedException {
-    RequestHead head = RequestHead.of(frame.bytes());
+  private boolean answer(RequestFrame frame) throws IOException, InterruptedException {
+    FrameHead head = FrameHead.of(frame.bytes());
     Api<?> api = service.apis().find(head.apiKey());
     if (api == null) {
       throw new IllegalStateException("no request of an unknown api is read: " + head.apiKey());
@@ -210,7 +210,7 @@ final class KafkaConnection {
     Duration owed = caller.meter().request(); // knows of the bytes, too
     throttle = Throttling.pauseAfter(api.key(), owed);
     pausesOnce = Throttling.OF_MEMBERS.contains(api.key());
-    Request request = new Request(head, api, frame, System.nanoTime());
+    ArrivedRequest request = new ArrivedRequest(head, api, frame, System.nanoTime());
     try {
       if (api.key() != ApiKeys.FETCH) {
         pending.endWait();
@@ -220,13 +220,13 @@ final class KafkaConnection {
       } else {
         pending.awaitNone();
       }
-      Reply reply = handle(api, request);
-      if (reply instanceof Reply.Pending later) {
+      Response reply = handle(api, request);
+      if (reply instanceof Response.Pending later) {
         request.later = later;
       } else if (pending.isEmpty()) {
         request.write(reply);
       } else {
-        request.later = new Reply.Pending(() -> reply);
+        request.later = new Response.Pending(() -> reply);
       }
     } catch (IOException | RuntimeException e) {
       service.counts().of(api.key()).failures().increment();
@@ -242,12 +242,12 @@ final class KafkaConnection {
     return api.key() == ApiKeys.SASL_HANDSHAKE && head.version() == 0;
   }
 
-  private <T extends ApiMessage> Reply handle(Api<T> api, Request request)
+  private <T extends ApiMessage> Response handle(Api<T> api, ArrivedRequest request)
       throws IOException, InterruptedException {
-    RequestHead head = request.head;
+    FrameHead head = request.head;
     if (head.version() < api.lowest() || head.version() > api.highest()) {
       if (api.key() == ApiKeys.API_VERSIONS) {
-        return new Reply.Ready(ApiVersions.unknownVersion());
+        return new Response.Ready(ApiVersions.unknownVersion());
       }
       throw new InvalidFrameException(
           "%s has no version %d".formatted(api.key().name, head.version()));
@@ -271,14 +271,14 @@ final class KafkaConnection {
     }
     ApiRight right = ApiRight.of(api.key());
     if (!right.isIn(caller.rights())) {
-      return Refusals.answer(api.key(), head.version(), request.frame.bytes(), right.refusal())
-          .<Reply>map(Reply.Ready::new)
-          .orElseGet(() -> new Reply.Close("the caller has no right to " + api.key().name));
+      return ErrorAnswers.answer(api.key(), head.version(), request.frame.bytes(), right.refusal())
+          .<Response>map(Response.Ready::new)
+          .orElseGet(() -> new Response.Close("the caller has no right to " + api.key().name));
     }
     if (Audit.CHANGES.contains(api.key())) {
       request.change = body.toString();
     }
-    Reply known = caller.answer(body);
+    Response known = caller.answer(body);
     return known == null
         ? api.handler().handle(new Call<>(head.version(), body, seat, caller.client(clientId)))
         : known;
@@ -302,10 +302,10 @@ final class KafkaConnection {
   }
 
   /** A request that has arrived. Used by one thread at a time. */
-  private final class Request implements PendingAnswers.Waiting {
-    private final RequestHead head;
+  private final class ArrivedRequest implements PendingAnswers.OwedAnswer {
+    private final FrameHead head;
     private final Api<?> api;
-    private final Frame frame;
+    private final RequestFrame frame;
     private final long beganNanos;
     private final Duration pause = throttle;
 
@@ -313,9 +313,9 @@ final class KafkaConnection {
     private String change = "";
 
     /** The answer that is still being made; null if there is one already, or none. */
-    private Reply.@Nullable Pending later;
+    private Response.@Nullable Pending later;
 
-    Request(RequestHead head, Api<?> api, Frame frame, long beganNanos) {
+    ArrivedRequest(FrameHead head, Api<?> api, RequestFrame frame, long beganNanos) {
       this.head = head;
       this.api = api;
       this.frame = frame;
@@ -328,7 +328,7 @@ final class KafkaConnection {
     }
 
     @Override
-    public Reply await() throws InterruptedException {
+    public Response await() throws InterruptedException {
       return Objects.requireNonNull(later).answer().await();
     }
 
@@ -338,24 +338,24 @@ final class KafkaConnection {
     }
 
     @Override
-    public void write(Reply reply) throws IOException {
+    public void write(Response reply) throws IOException {
       switch (reply) {
-        case Reply.Ready(ApiMessage body, Runnable written) -> {
+        case Response.Ready(ApiMessage body, Runnable written) -> {
           try {
             write(body);
           } finally {
             written.run();
           }
         }
-        case Reply.Last(ApiMessage body) -> {
+        case Response.Last(ApiMessage body) -> {
           write(body);
           isAnsweredLast = true;
         }
-        case Reply.Nothing() -> {
+        case Response.Nothing() -> {
           // The client waits for no answer.
         }
-        case Reply.Close(String reason) -> throw new IOException(reason);
-        case Reply.Pending _ -> throw new IllegalStateException("an answer is still not there");
+        case Response.Close(String reason) -> throw new IOException(reason);
+        case Response.Pending _ -> throw new IllegalStateException("an answer is still not there");
       }
     }
 
@@ -381,14 +381,16 @@ final class KafkaConnection {
             .config()
             .audit()
             .add(
-                new Audit.Entry(
+                new Audit.AuditNote(
                     caller.principal(),
                     wire.client().getAddress(),
                     api.key().name,
                     change,
                     isDenied
-                        ? Audit.Outcome.DENIED
-                        : error == Errors.NONE ? Audit.Outcome.DONE : Audit.Outcome.FAILED));
+                        ? Audit.AuditOutcome.DENIED
+                        : error == Errors.NONE
+                            ? Audit.AuditOutcome.DONE
+                            : Audit.AuditOutcome.FAILED));
       }
     }
 
@@ -400,7 +402,7 @@ final class KafkaConnection {
       KafkaConnection.this.close();
     }
 
-    private KafkaCounts.OfApi counts() {
+    private KafkaCounts.ApiCounts counts() {
       return service.counts().of(api.key());
     }
 

@@ -9,7 +9,7 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Counts the requests and connections of Kafka's clients. Thread-safe. */
 public final class KafkaCounts {
-  private final Map<String, OfApi> apis = new ConcurrentHashMap<>();
+  private final Map<String, ApiCounts> apis = new ConcurrentHashMap<>();
   private final LongAdder refused = new LongAdder();
 
   /**
@@ -20,13 +20,13 @@ public final class KafkaCounts {
    * @param failures the requests that ended their connection
    * @param errors the answers by the name of the first error that they have
    */
-  public record OfApi(
+  public record ApiCounts(
       Histogram nanos,
       LongAdder failures,
       Map<String, LongAdder> errors,
       LongAdder receivedBytes,
       LongAdder sentBytes) {
-    private OfApi() {
+    private ApiCounts() {
       this(
           Histogram.ofNanos(),
           new LongAdder(),
@@ -43,9 +43,9 @@ public final class KafkaCounts {
     }
   }
 
-  OfApi of(ApiKeys key) {
-    OfApi known = apis.get(key.name);
-    return known == null ? apis.computeIfAbsent(key.name, _ -> new OfApi()) : known;
+  ApiCounts of(ApiKeys key) {
+    ApiCounts known = apis.get(key.name);
+    return known == null ? apis.computeIfAbsent(key.name, _ -> new ApiCounts()) : known;
   }
 
   void refused() {
@@ -53,7 +53,7 @@ public final class KafkaCounts {
   }
 
   /** The counts of each API that was called, by its name, such as {@code Produce}. */
-  public Map<String, OfApi> apis() {
+  public Map<String, ApiCounts> apis() {
     return apis;
   }
 

@@ -43,7 +43,7 @@ public final class KafkaServer implements AutoCloseable {
       Optional<TlsIdentity> tls,
       int connections,
       MemoryShare requests,
-      Limits limits,
+      KafkaTimeouts limits,
       Audit audit) {
     /** Creates settings for a server that anybody may use, and that fit this process' heap. */
     public Config(String host, String httpUrl) {
@@ -54,7 +54,7 @@ public final class KafkaServer implements AutoCloseable {
           Optional.empty(),
           MemoryBudget.ofThisProcess().connections(),
           new MemoryShare(MemoryBudget.ofThisProcess().requestBytes()),
-          Limits.USUAL,
+          KafkaTimeouts.USUAL,
           Audit.NONE);
     }
   }
@@ -66,10 +66,10 @@ public final class KafkaServer implements AutoCloseable {
    * @param request the time in which a request has to arrive
    * @param piece the time in which a client has to take a piece of an answer
    */
-  public record Limits(Duration idle, Duration request, Duration piece) {
+  public record KafkaTimeouts(Duration idle, Duration request, Duration piece) {
     /** The limits of a server for which nothing else was chosen. */
-    public static final Limits USUAL =
-        new Limits(Duration.ofMinutes(10), Duration.ofSeconds(60), Duration.ofSeconds(30));
+    public static final KafkaTimeouts USUAL =
+        new KafkaTimeouts(Duration.ofMinutes(10), Duration.ofSeconds(60), Duration.ofSeconds(30));
   }
 
   private KafkaServer(Service service) {
@@ -94,19 +94,19 @@ public final class KafkaServer implements AutoCloseable {
                 config
                     .audit()
                     .add(
-                        new Audit.Entry(
+                        new Audit.AuditNote(
                             Optional.of(client.principal()),
                             client.address(),
                             ApiKeys.METADATA.name,
                             "created=" + topic,
-                            Audit.Outcome.DONE)));
+                            Audit.AuditOutcome.DONE)));
     return start(config, useCases, ApiTable.ofThisServer(firstUse));
   }
 
   static KafkaServer start(Config config, UseCases useCases, ApiTable apis) {
     ConnectionWatch watch =
         ConnectionWatch.start(
-            new ConnectionWatch.Limits(
+            new ConnectionWatch.ConnectionLimits(
                 config.connections(),
                 Math.max(1, config.connections() / 2),
                 config.limits().idle(),

@@ -1,6 +1,6 @@
 package io.ottla.kafka.server;
 
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -26,24 +26,24 @@ final class PendingAnswers {
   private final ReentrantLock lock = new ReentrantLock();
 
   private final Condition changed = lock.newCondition();
-  private final Queue<Waiting> waiting = new ArrayDeque<>();
+  private final Queue<OwedAnswer> waiting = new ArrayDeque<>();
   private long waitingBytes;
   private boolean hasWriter;
   private boolean ended;
 
   /** A request without its answer. */
-  interface Waiting extends AutoCloseable {
+  interface OwedAnswer extends AutoCloseable {
     /** The memory that the request holds. */
     int sizeBytes();
 
     /** Waits for the answer. */
-    Reply await() throws InterruptedException;
+    Response await() throws InterruptedException;
 
     /** Ends a wait that the answer can do without. Called beside the other methods. */
     void endWait();
 
     /** Writes the answer. */
-    void write(Reply reply) throws IOException;
+    void write(Response reply) throws IOException;
 
     /** Ends the connection, as no further answer can be understood. */
     void fail(Throwable reason);
@@ -80,7 +80,7 @@ final class PendingAnswers {
 
   /** Lets the oldest request answer as soon as it can. A fetch that waits is always the oldest. */
   void endWait() {
-    Waiting oldest;
+    OwedAnswer oldest;
     lock.lock();
     try {
       oldest = waiting.peek();
@@ -103,7 +103,7 @@ final class PendingAnswers {
   }
 
   /** Adds a request, which its owner here closes. */
-  void add(Waiting request) {
+  void add(OwedAnswer request) {
     lock.lock();
     try {
       waiting.add(request);
@@ -132,7 +132,7 @@ final class PendingAnswers {
   private void write() {
     try {
       boolean fails = false;
-      Waiting oldest = oldest();
+      OwedAnswer oldest = oldest();
       while (oldest != null) {
         fails |= !answer(oldest, fails);
         remove(oldest);
@@ -143,7 +143,7 @@ final class PendingAnswers {
     }
   }
 
-  private @Nullable Waiting oldest() throws InterruptedException {
+  private @Nullable OwedAnswer oldest() throws InterruptedException {
     lock.lock();
     try {
       while (waiting.isEmpty() && !ended) {
@@ -155,7 +155,7 @@ final class PendingAnswers {
     }
   }
 
-  private void remove(Waiting request) {
+  private void remove(OwedAnswer request) {
     lock.lock();
     try {
       waiting.remove();
@@ -172,12 +172,12 @@ final class PendingAnswers {
    *
    * @return whether the client can be answered further
    */
-  private static boolean answer(Waiting request, boolean fails) {
+  private static boolean answer(OwedAnswer request, boolean fails) {
     try (request) {
-      Reply reply = request.await();
+      Response reply = request.await();
       if (!fails) {
         request.write(reply);
-      } else if (reply instanceof Reply.Ready unwritten) {
+      } else if (reply instanceof Response.Ready unwritten) {
         unwritten.written().run(); // nothing will be written
       }
       return true;

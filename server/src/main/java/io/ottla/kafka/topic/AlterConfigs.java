@@ -4,8 +4,8 @@ import io.ottla.broker.administer.ClusterDescription;
 import io.ottla.broker.answer.Answer;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
-import io.ottla.kafka.topic.SettingChanges.Outcome;
+import io.ottla.kafka.request.Response;
+import io.ottla.kafka.topic.SettingChanges.ResourceOutcome;
 import io.ottla.metadata.TopicConfig;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterConfigsRequestData.AlterConfigsResource;
@@ -20,14 +20,14 @@ import org.apache.kafka.common.message.AlterConfigsResponseData.AlterConfigsReso
  */
 final class AlterConfigs implements Handler<AlterConfigsRequestData> {
   @Override
-  public Reply handle(Call<AlterConfigsRequestData> call) {
+  public Response handle(Call<AlterConfigsRequestData> call) {
     if (call.seat().isLedElsewhere()) {
       // Clients send this to any broker, and try another one only if the connection ends.
-      return new Reply.Close("another node leads the cluster");
+      return new Response.Close("another node leads the cluster");
     }
     var answer = new AlterConfigsResponseData();
     for (AlterConfigsResource resource : call.body().resources()) {
-      Outcome outcome =
+      ResourceOutcome outcome =
           SettingChanges.alter(
               call,
               resource.resourceType(),
@@ -43,7 +43,7 @@ final class AlterConfigs implements Handler<AlterConfigsRequestData> {
                   .setErrorCode(outcome.error().code())
                   .setErrorMessage(outcome.message()));
     }
-    return new Reply.Ready(answer);
+    return new Response.Ready(answer);
   }
 
   private static Answer<TopicConfig> replaced(

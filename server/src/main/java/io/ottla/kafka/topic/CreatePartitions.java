@@ -6,7 +6,7 @@ import io.ottla.broker.answer.Done;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import io.ottla.metadata.Topic;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
@@ -20,9 +20,9 @@ import org.apache.kafka.common.protocol.Errors;
  */
 final class CreatePartitions implements Handler<CreatePartitionsRequestData> {
   @Override
-  public Reply handle(Call<CreatePartitionsRequestData> call) {
+  public Response handle(Call<CreatePartitionsRequestData> call) {
     long deadlineNanos = Administration.deadlineNanos(call.body().timeoutMs());
-    return new Reply.Ready(
+    return new Response.Ready(
         new CreatePartitionsResponseData()
             .setResults(
                 Administration.together(

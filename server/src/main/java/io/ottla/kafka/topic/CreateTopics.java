@@ -10,7 +10,7 @@ import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import io.ottla.metadata.TopicConfig;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -38,7 +38,7 @@ final class CreateTopics implements Handler<CreateTopicsRequestData> {
   private static final int UNSPECIFIED = -1;
 
   @Override
-  public Reply handle(Call<CreateTopicsRequestData> call) {
+  public Response handle(Call<CreateTopicsRequestData> call) {
     CreateTopicsRequestData asked = call.body();
     long deadlineNanos = Administration.deadlineNanos(asked.timeoutMs());
     Answer<ClusterDescription> cluster = Administration.cluster(call);
@@ -58,7 +58,7 @@ final class CreateTopics implements Handler<CreateTopicsRequestData> {
                     same.getFirst()));
     var answer = new CreateTopicsResponseData();
     answer.topics().addAll(results);
-    return new Reply.Ready(answer);
+    return new Response.Ready(answer);
   }
 
   private static CreatableTopicResult resultOf(

@@ -7,7 +7,7 @@ import io.ottla.broker.answer.Refusal;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.ErrorCodes;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import io.ottla.metadata.Topic;
 import java.util.List;
 import java.util.Optional;
@@ -30,7 +30,7 @@ final class DeleteRecords implements Handler<DeleteRecordsRequestData> {
   private static final long NONE = -1;
 
   @Override
-  public Reply handle(Call<DeleteRecordsRequestData> call) {
+  public Response handle(Call<DeleteRecordsRequestData> call) {
     long deadlineNanos = Administration.deadlineNanos(call.body().timeoutMs());
     var answer = new DeleteRecordsResponseData();
     for (DeleteRecordsTopic topic : call.body().topics()) {
@@ -40,7 +40,7 @@ final class DeleteRecords implements Handler<DeleteRecordsRequestData> {
       }
       answer.topics().add(results);
     }
-    return new Reply.Ready(answer);
+    return new Response.Ready(answer);
   }
 
   private static DeleteRecordsPartitionResult delete(

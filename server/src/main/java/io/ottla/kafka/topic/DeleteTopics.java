@@ -5,7 +5,7 @@ import io.ottla.broker.answer.Done;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import io.ottla.metadata.Topic;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -23,7 +23,7 @@ final class DeleteTopics implements Handler<DeleteTopicsRequestData> {
   private static final short BY_ID = 6;
 
   @Override
-  public Reply handle(Call<DeleteTopicsRequestData> call) {
+  public Response handle(Call<DeleteTopicsRequestData> call) {
     DeleteTopicsRequestData asked = call.body();
     List<DeleteTopicState> topics =
         call.version() >= BY_ID
@@ -38,7 +38,7 @@ final class DeleteTopics implements Handler<DeleteTopicsRequestData> {
         .addAll(
             Administration.together(
                 new LinkedHashSet<>(topics), topic -> delete(call, topic, deadlineNanos)));
-    return new Reply.Ready(answer);
+    return new Response.Ready(answer);
   }
 
   private static DeletableTopicResult delete(

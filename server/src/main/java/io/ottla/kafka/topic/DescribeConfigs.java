@@ -5,7 +5,7 @@ import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -35,7 +35,7 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
   }
 
   @Override
-  public Reply handle(Call<DescribeConfigsRequestData> call) {
+  public Response handle(Call<DescribeConfigsRequestData> call) {
     var answer = new DescribeConfigsResponseData();
     // A resource that is named again has no second answer, so that a small request has no huge one.
     for (DescribeConfigsResource resource : new LinkedHashSet<>(call.body().resources())) {
@@ -57,7 +57,7 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
                         .setErrorMessage(refusal.detail());
               });
     }
-    return new Reply.Ready(answer);
+    return new Response.Ready(answer);
   }
 
   private static Errors errorOf(DescribeConfigsResource resource, Refusal refusal) {
@@ -143,12 +143,12 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
                 Answer.ok(
                     name.isEmpty()
                         ? List.of()
-                        : BrokerSettings.of(cluster, brokerId, createsOnFirstUse).stream()
+                        : BrokerConfigs.of(cluster, brokerId, createsOnFirstUse).stream()
                             .map(DescribeConfigs::ofBroker)
                             .toList()));
   }
 
-  private static DescribeConfigsResourceResult ofBroker(BrokerSettings.Value setting) {
+  private static DescribeConfigsResourceResult ofBroker(BrokerConfigs.BrokerConfig setting) {
     return new DescribeConfigsResourceResult()
         .setName(setting.name())
         .setValue(setting.value())

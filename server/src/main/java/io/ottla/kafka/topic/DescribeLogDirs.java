@@ -8,7 +8,7 @@ import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /** Describes what the asked broker has on its disk. A broker has one directory. Stateless. */
 final class DescribeLogDirs implements Handler<DescribeLogDirsRequestData> {
   @Override
-  public Reply handle(Call<DescribeLogDirsRequestData> call) {
+  public Response handle(Call<DescribeLogDirsRequestData> call) {
     Answer<DescribeLogDirsResult> described =
         Administration.cluster(call)
             .then(
@@ -36,7 +36,7 @@ final class DescribeLogDirs implements Handler<DescribeLogDirsRequestData> {
                                 Answer.ok(
                                     directory(call, cluster.brokers())
                                         .setTopics(held(call, topics)))));
-    return new Reply.Ready(
+    return new Response.Ready(
         switch (described) {
           case Answer.Ok<DescribeLogDirsResult>(DescribeLogDirsResult directory) ->
               new DescribeLogDirsResponseData().setResults(List.of(directory));

@@ -5,8 +5,8 @@ import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
-import io.ottla.kafka.topic.SettingChanges.Outcome;
+import io.ottla.kafka.request.Response;
+import io.ottla.kafka.topic.SettingChanges.ResourceOutcome;
 import io.ottla.kafka.topic.TopicSetting.Shown;
 import io.ottla.metadata.TopicConfig;
 import java.util.Arrays;
@@ -27,14 +27,14 @@ final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRe
   private static final byte SUBTRACT = 3;
 
   @Override
-  public Reply handle(Call<IncrementalAlterConfigsRequestData> call) {
+  public Response handle(Call<IncrementalAlterConfigsRequestData> call) {
     if (call.seat().isLedElsewhere()) {
       // Clients send this to any broker, and try another one only if the connection ends.
-      return new Reply.Close("another node leads the cluster");
+      return new Response.Close("another node leads the cluster");
     }
     var answer = new IncrementalAlterConfigsResponseData();
     for (AlterConfigsResource resource : call.body().resources()) {
-      Outcome outcome =
+      ResourceOutcome outcome =
           SettingChanges.alter(
               call,
               resource.resourceType(),
@@ -50,7 +50,7 @@ final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRe
                   .setErrorCode(outcome.error().code())
                   .setErrorMessage(outcome.message()));
     }
-    return new Reply.Ready(answer);
+    return new Response.Ready(answer);
   }
 
   private static Answer<TopicConfig> changed(

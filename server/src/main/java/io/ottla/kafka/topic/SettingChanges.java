@@ -17,20 +17,20 @@ import org.jspecify.annotations.Nullable;
 
 /** Changes the settings of topics, for both requests that do so. Stateless. */
 final class SettingChanges {
-  private static final Outcome DONE = new Outcome(Errors.NONE, null);
+  private static final ResourceOutcome DONE = new ResourceOutcome(Errors.NONE, null);
 
   private SettingChanges() {}
 
   /**
-   * What became of the changes of one resource. Immutable.
+   * The outcome of the changes of one resource. Immutable.
    *
    * @param message what is wrong, for people; null if nothing is
    */
-  record Outcome(Errors error, @Nullable String message) {}
+  record ResourceOutcome(Errors error, @Nullable String message) {}
 
   /** Makes the new settings of a topic from the present ones. */
   @FunctionalInterface
-  interface Change {
+  interface ConfigChange {
     /**
      * Returns the new settings, or a refusal.
      *
@@ -45,9 +45,11 @@ final class SettingChanges {
    * @param type Kafka's code for the kind of resource
    * @param isTrial whether nothing is to be changed
    */
-  static Outcome alter(Call<?> call, byte type, String name, boolean isTrial, Change change) {
+  static ResourceOutcome alter(
+      Call<?> call, byte type, String name, boolean isTrial, ConfigChange change) {
     if (type != DescribeConfigs.TOPIC) {
-      return new Outcome(Errors.INVALID_CONFIG, "only the settings of topics can be changed");
+      return new ResourceOutcome(
+          Errors.INVALID_CONFIG, "only the settings of topics can be changed");
     }
     Answer<Done> done =
         Administration.operable(call, name)
@@ -56,12 +58,12 @@ final class SettingChanges {
     return switch (done) {
       case Answer.Ok<Done> _ -> DONE;
       case Answer.Refused<Done>(Refusal refusal) ->
-          new Outcome(Administration.errorOf(refusal), refusal.detail());
+          new ResourceOutcome(Administration.errorOf(refusal), refusal.detail());
     };
   }
 
   private static Answer<Done> alter(
-      Call<?> call, ClusterDescription cluster, String name, boolean isTrial, Change change) {
+      Call<?> call, ClusterDescription cluster, String name, boolean isTrial, ConfigChange change) {
     return call.useCases()
         .describeTopics(call.rights())
         .one(Administration.clusterName(call), name)

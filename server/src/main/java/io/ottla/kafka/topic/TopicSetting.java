@@ -17,7 +17,7 @@ record TopicSetting(
     String name,
     SettingType type,
     Function<Shown, String> value,
-    Change change,
+    Setter change,
     boolean isAlterable,
     String documentation) {
 
@@ -26,7 +26,7 @@ record TopicSetting(
 
   /** A change of a topic's settings to a text that has the right type. */
   @FunctionalInterface
-  interface Change {
+  interface Setter {
     /** Returns the changed settings, or a refusal that begins with the setting's name. */
     Answer<TopicConfig> apply(TopicConfig before, String value);
   }

@@ -5,7 +5,7 @@ import static java.util.stream.Collectors.toSet;
 
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
-import io.ottla.kafka.topic.TopicSetting.Change;
+import io.ottla.kafka.topic.TopicSetting.Setter;
 import io.ottla.kafka.topic.TopicSetting.Shown;
 import io.ottla.log.batch.Compression;
 import io.ottla.metadata.CleanupPolicy;
@@ -168,7 +168,7 @@ final class TopicSettings {
 
   /** Returns a setting that has only one value. */
   private static TopicSetting always(String name, SettingType type, String value) {
-    Change check =
+    Setter check =
         (before, given) ->
             given.equalsIgnoreCase(value)
                 ? Answer.ok(before)

@@ -81,7 +81,7 @@ public final class FrameReader {
    * @throws InvalidFrameException if this is no request, or if it is too large
    * @throws IOException if the connection ends within a request, or if there is no memory for it
    */
-  public @Nullable Frame next(Limit limit) throws IOException {
+  public @Nullable RequestFrame next(Limit limit) throws IOException {
     times.awaitRequest();
     try {
       if (!fill(1)) {
@@ -112,7 +112,7 @@ public final class FrameReader {
    * @return the bytes; null if the client has closed the connection
    * @throws IOException as for {@link #next}
    */
-  public @Nullable Frame nextToken(int mostBytes) throws IOException {
+  public @Nullable RequestFrame nextToken(int mostBytes) throws IOException {
     times.awaitRequest();
     try {
       if (!fill(1)) {
@@ -130,8 +130,8 @@ public final class FrameReader {
     }
   }
 
-  private Frame body(int size) throws IOException {
-    Frame frame = new Frame(memory);
+  private RequestFrame body(int size) throws IOException {
+    RequestFrame frame = new RequestFrame(memory);
     boolean isWhole = false;
     try {
       ByteBuffer body = ByteBuffer.allocate(Math.min(size, Math.max(FIRST_BYTES, 2 * lastBytes)));

@@ -20,15 +20,15 @@ public final class RequestInput implements Readable {
   private static final int VALUE_BYTES = 64;
 
   private final Readable bytes;
-  private final Frame frame;
+  private final RequestFrame frame;
   private int values;
 
   /** Creates an input for a whole request. */
-  public RequestInput(Frame frame) {
+  public RequestInput(RequestFrame frame) {
     this(new ByteBufferAccessor(frame.bytes().duplicate()), frame);
   }
 
-  private RequestInput(Readable bytes, Frame frame) {
+  private RequestInput(Readable bytes, RequestFrame frame) {
     this.bytes = bytes;
     this.frame = frame;
   }

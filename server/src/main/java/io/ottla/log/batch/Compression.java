@@ -28,12 +28,12 @@ public enum Compression {
    * unpacked into a directory for temporary files and loaded from there. Tried once.
    */
   public boolean isAvailable() {
-    return Loaded.COMPRESSIONS.contains(this);
+    return LoadedCodecs.COMPRESSIONS.contains(this);
   }
 
   /** The codecs that this process can load. */
   public static Set<Compression> available() {
-    return Collections.unmodifiableSet(Loaded.COMPRESSIONS);
+    return Collections.unmodifiableSet(LoadedCodecs.COMPRESSIONS);
   }
 
   /** Returns this codec, or {@link #NONE} if this process cannot load it. */
@@ -42,7 +42,7 @@ public enum Compression {
   }
 
   /** The codecs that were tried. Programs that need none do not need a logger either. */
-  private static final class Loaded {
+  private static final class LoadedCodecs {
     private static final Logger LOG = LoggerFactory.getLogger(Compression.class);
     private static final Set<Compression> COMPRESSIONS =
         Arrays.stream(values())
@@ -58,7 +58,7 @@ public enum Compression {
       codec.compress(plain, 0, plain.length, compressed);
       return codec.decompress(compressed.view(), plain.length).remaining() == plain.length;
     } catch (CorruptBatchException | RuntimeException | LinkageError e) {
-      Loaded.LOG.error(
+      LoadedCodecs.LOG.error(
           "codec cannot be loaded, its topics are written uncompressed: compression={}", this, e);
       return false;
     }

@@ -191,7 +191,7 @@ public final class RecordBatchBuilder {
     int size = sizeBytes(key) + sizeBytes(value) + Varint.sizeBytes(headers.size());
     for (int i = 0; i < headers.size(); i++) {
       Header header = headers.get(i);
-      int nameBytes = Utf8.sizeBytes(header.name());
+      int nameBytes = HeaderNameBytes.sizeBytes(header.name());
       size += Varint.sizeBytes(nameBytes) + nameBytes;
       int valueBytes = header.value() == null ? -1 : header.value().length;
       size += Varint.sizeBytes(valueBytes) + Math.max(0, valueBytes);
@@ -219,8 +219,8 @@ public final class RecordBatchBuilder {
     int at = Varint.put(array, start, headers.size());
     for (int i = 0; i < headers.size(); i++) {
       Header header = headers.get(i);
-      at = Varint.put(array, at, Utf8.sizeBytes(header.name()));
-      at = Utf8.put(array, at, header.name());
+      at = Varint.put(array, at, HeaderNameBytes.sizeBytes(header.name()));
+      at = HeaderNameBytes.put(array, at, header.name());
       byte[] value = header.value();
       if (value == null) {
         at = Varint.put(array, at, -1);
@@ -234,7 +234,7 @@ public final class RecordBatchBuilder {
   }
 
   /** Encodes header names as UTF-8. Nearly all names are ASCII, which needs no copy. */
-  private static final class Utf8 {
+  private static final class HeaderNameBytes {
     static int sizeBytes(String text) {
       return isAscii(text) ? text.length() : text.getBytes(StandardCharsets.UTF_8).length;
     }

@@ -26,7 +26,7 @@ public final class BatchSurvey {
 
   private final DiskFile file;
   private final Path path;
-  private final Bounds bounds;
+  private final SurveyBounds bounds;
   private final BatchJudge judge;
   private final ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES).limit(0);
   private long chunkPositionBytes;
@@ -38,7 +38,7 @@ public final class BatchSurvey {
   private @Nullable CorruptBatchException damage;
 
   /** The part of a segment that is surveyed. Immutable. */
-  public record Bounds(SegmentSummary summary, long nextOffset) {
+  public record SurveyBounds(SegmentSummary summary, long nextOffset) {
     public long sizeBytes() {
       return summary.sizeBytes();
     }
@@ -50,7 +50,12 @@ public final class BatchSurvey {
    * @param offset the base offset that this batch must have
    */
   BatchSurvey(
-      DiskFile file, Path path, Bounds bounds, BatchJudge judge, long positionBytes, long offset) {
+      DiskFile file,
+      Path path,
+      SurveyBounds bounds,
+      BatchJudge judge,
+      long positionBytes,
+      long offset) {
     this.file = file;
     this.path = path;
     this.bounds = bounds;

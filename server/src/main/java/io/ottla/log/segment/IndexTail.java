@@ -13,7 +13,7 @@ import java.nio.file.Path;
 final class IndexTail {
   private final DiskFile file;
   private final Path path;
-  private final BatchSurvey.Bounds bounds;
+  private final BatchSurvey.SurveyBounds bounds;
   private final int indexIntervalBytes;
   private long baseOffset;
 
@@ -21,14 +21,14 @@ final class IndexTail {
    * @param bounds the part of the segment's file that counts
    * @param indexIntervalBytes the interval of the segment's indexes
    */
-  IndexTail(DiskFile file, Path path, BatchSurvey.Bounds bounds, int indexIntervalBytes) {
+  IndexTail(DiskFile file, Path path, BatchSurvey.SurveyBounds bounds, int indexIntervalBytes) {
     this.file = file;
     this.path = path;
     this.bounds = bounds;
     this.indexIntervalBytes = indexIntervalBytes;
   }
 
-  BatchSurvey.Bounds bounds() {
+  BatchSurvey.SurveyBounds bounds() {
     return bounds;
   }
 

@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * closed, and opened again when they are needed. Thread-safe.
  *
  * <p>A file in use is never closed, so for moments more files may be open. The lock guards {@link
- * #byUse} and the state of every {@link Slot}. No file is opened, read or closed under the lock.
+ * #byUse} and the state of every {@link FileSlot}. No file is opened, read or closed under the
+ * lock.
  */
 public final class OpenFiles {
   /**
@@ -33,7 +34,7 @@ public final class OpenFiles {
   private final int maxOpen;
 
   /** The slots whose file is open, the least recently used first. */
-  private final LinkedHashSet<Slot> byUse = new LinkedHashSet<>();
+  private final LinkedHashSet<FileSlot> byUse = new LinkedHashSet<>();
 
   public OpenFiles(int maxOpen) {
     if (maxOpen < 1) {
@@ -72,8 +73,8 @@ public final class OpenFiles {
   }
 
   /** Returns a slot for one existing file, which is not opened yet. */
-  Slot slot(Disk disk, Path path) {
-    return new Slot(disk, path);
+  FileSlot slot(Disk disk, Path path) {
+    return new FileSlot(disk, path);
   }
 
   private static void closeAll(List<DiskFile> files) throws IOException {
@@ -91,9 +92,9 @@ public final class OpenFiles {
       return List.of();
     }
     List<DiskFile> evicted = new ArrayList<>();
-    Iterator<Slot> oldest = byUse.iterator();
+    Iterator<FileSlot> oldest = byUse.iterator();
     while (oldest.hasNext() && byUse.size() > most) {
-      Slot slot = oldest.next();
+      FileSlot slot = oldest.next();
       if (slot.users == 0) {
         oldest.remove();
         evicted.add(slot.file);
@@ -104,14 +105,14 @@ public final class OpenFiles {
   }
 
   /** One file, open or not. Thread-safe. */
-  final class Slot implements AutoCloseable {
+  final class FileSlot implements AutoCloseable {
     private final Disk disk;
     private final Path path;
     private @Nullable DiskFile file;
     private int users;
     private boolean closed;
 
-    private Slot(Disk disk, Path path) {
+    private FileSlot(Disk disk, Path path) {
       this.disk = disk;
       this.path = path;
     }

@@ -13,17 +13,17 @@ public interface ReadTarget {
    * Returns an empty buffer of exactly this capacity. Within one read of a log, each call replaces
    * the one before, so both may return the same memory.
    *
-   * @throws FullException if there is no such memory; the read then ends with this exception
+   * @throws TargetFullException if there is no such memory; the read then ends with this exception
    */
-  ByteBuffer take(int bytes) throws FullException;
+  ByteBuffer take(int bytes) throws TargetFullException;
 
   /** Signals that a target has no memory of the wanted size. Nothing was read. */
-  final class FullException extends IOException {
+  final class TargetFullException extends IOException {
     private static final long serialVersionUID = 1L;
 
     private final int wantedBytes;
 
-    public FullException(int wantedBytes) {
+    public TargetFullException(int wantedBytes) {
       super("no room for %d bytes".formatted(wantedBytes));
       this.wantedBytes = wantedBytes;
     }

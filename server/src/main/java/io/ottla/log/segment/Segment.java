@@ -55,12 +55,12 @@ public final class Segment {
 
   private final Disk disk;
   private final Path directory;
-  private final OpenFiles.Slot file;
+  private final OpenFiles.FileSlot file;
 
   /** The interval of this segment's indexes, rebuilt ones included. */
   private final int indexIntervalBytes;
 
-  private volatile Extent extent;
+  private volatile SegmentEnd extent;
 
   /** The indexes in memory; null while a closed segment's indexes are on disk. */
   private volatile @Nullable SegmentIndexes indexes;
@@ -82,13 +82,17 @@ public final class Segment {
   private int writtenOffsetEntries = -1;
 
   /** The end and the state of the segment. Immutable; published as a whole. */
-  private record Extent(SegmentSummary summary, long nextOffset, boolean closed) {}
+  private record SegmentEnd(SegmentSummary summary, long nextOffset, boolean closed) {}
 
   /** Indexes that end at a position. */
   private record Rebuilt(SegmentIndexes indexes, long sizeBytes, long nextOffset) {}
 
   private Segment(
-      Disk disk, Path directory, OpenFiles.Slot file, Extent extent, int indexIntervalBytes) {
+      Disk disk,
+      Path directory,
+      OpenFiles.FileSlot file,
+      SegmentEnd extent,
+      int indexIntervalBytes) {
     this.indexIntervalBytes = indexIntervalBytes;
     this.disk = disk;
     this.directory = directory;
@@ -114,7 +118,7 @@ public final class Segment {
             disk,
             directory,
             openFiles.slot(disk, path),
-            new Extent(summary, baseOffset, false),
+            new SegmentEnd(summary, baseOffset, false),
             indexIntervalBytes);
     segment.indexes = SegmentIndexes.empty(baseOffset);
     segment.forcedBytes = -1;
@@ -134,7 +138,7 @@ public final class Segment {
         disk,
         directory,
         openFiles.slot(disk, path),
-        new Extent(summary, nextOffset, true),
+        new SegmentEnd(summary, nextOffset, true),
         indexIntervalBytes);
   }
 
@@ -143,9 +147,9 @@ public final class Segment {
   }
 
   /** The part of the segment that is published now. */
-  public BatchSurvey.Bounds bounds() {
-    Extent now = extent;
-    return new BatchSurvey.Bounds(now.summary, now.nextOffset);
+  public BatchSurvey.SurveyBounds bounds() {
+    SegmentEnd now = extent;
+    return new BatchSurvey.SurveyBounds(now.summary, now.nextOffset);
   }
 
   /** Runs an operation on the open file. */
@@ -172,7 +176,7 @@ public final class Segment {
 
   /** Writes a batch whose base offset and epoch are set, then publishes it. */
   public void append(ByteBuffer batch, int sizeBytes, long appendTimeMs) throws IOException {
-    Extent before = extent;
+    SegmentEnd before = extent;
     SegmentSummary summary = before.summary;
     long lastOffset = before.nextOffset + batch.getInt(BatchFormat.LAST_OFFSET_DELTA);
     long maxTimestampMs = batch.getLong(BatchFormat.MAX_TIMESTAMP);
@@ -186,7 +190,7 @@ public final class Segment {
     held().append(lastOffset, maxTimestampMs, summary.sizeBytes(), sizeBytes, indexIntervalBytes);
     boolean first = summary.sizeBytes() == 0;
     extent =
-        new Extent(
+        new SegmentEnd(
             new SegmentSummary(
                 summary.baseOffset(),
                 summary.compactions(),
@@ -202,7 +206,7 @@ public final class Segment {
   public void seal() throws IOException {
     adoptRebuilt();
     held().close();
-    extent = new Extent(extent.summary, extent.nextOffset, true);
+    extent = new SegmentEnd(extent.summary, extent.nextOffset, true);
     rebuilt = null;
   }
 
@@ -211,7 +215,7 @@ public final class Segment {
     seal();
     SegmentSummary summary = extent.summary;
     extent =
-        new Extent(
+        new SegmentEnd(
             new SegmentSummary(
                 summary.baseOffset(),
                 summary.compactions(),
@@ -286,13 +290,13 @@ public final class Segment {
    * Called by the apply thread.
    */
   public Optional<Unforced> unforced() {
-    Extent now = extent;
+    SegmentEnd now = extent;
     SegmentIndexes held = indexes;
     boolean forced = forcedBytes >= now.summary.sizeBytes() && (held == null || !now.closed);
     return forced && doubt == null ? Optional.empty() : Optional.of(unforced(now, held));
   }
 
-  private Unforced unforced(Extent now, @Nullable SegmentIndexes held) {
+  private Unforced unforced(SegmentEnd now, @Nullable SegmentIndexes held) {
     int offsetEntries = held == null ? 0 : held.offsets().count();
     int timeEntries = held == null ? 0 : held.times().count();
     return new Unforced(
@@ -342,16 +346,16 @@ public final class Segment {
    * @return whether the indexes were rebuilt and are complete, so that they should be written
    */
   public boolean reopen() throws IOException {
-    Extent now = extent;
+    SegmentEnd now = extent;
     Optional<SegmentIndexes> trusted =
         using(open -> SegmentIndexes.loadTail(disk, directory, tail(open, bounds())));
     SegmentIndexes found = trusted.isPresent() ? trusted.get() : scan(now, false);
     indexes = found;
-    extent = new Extent(now.summary, now.nextOffset, false);
+    extent = new SegmentEnd(now.summary, now.nextOffset, false);
     return trusted.isEmpty() && !found.isPartial();
   }
 
-  private IndexTail tail(DiskFile open, BatchSurvey.Bounds within) {
+  private IndexTail tail(DiskFile open, BatchSurvey.SurveyBounds within) {
     return new IndexTail(open, file.path(), within, indexIntervalBytes);
   }
 
@@ -369,8 +373,8 @@ public final class Segment {
    * Builds indexes from the batches: by their headers or, if the headers do not fit, from whole
    * batches only.
    */
-  private SegmentIndexes scan(Extent of, boolean closed) throws IOException {
-    BatchSurvey.Bounds within = new BatchSurvey.Bounds(of.summary, of.nextOffset);
+  private SegmentIndexes scan(SegmentEnd of, boolean closed) throws IOException {
+    BatchSurvey.SurveyBounds within = new BatchSurvey.SurveyBounds(of.summary, of.nextOffset);
     SegmentIndexes made =
         using(
             open -> {
@@ -386,7 +390,7 @@ public final class Segment {
 
   /** Returns indexes that are built anew, since an entry did not lead to its batch. */
   SegmentIndexes rebuildAfter(WrongIndexException wrong) throws IOException {
-    Extent now = extent;
+    SegmentEnd now = extent;
     SegmentIndexes made = scan(now, now.closed);
     if (!now.closed) {
       rebuilt = new Rebuilt(made, now.summary.sizeBytes(), now.nextOffset);

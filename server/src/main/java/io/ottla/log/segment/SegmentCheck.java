@@ -26,7 +26,7 @@ public final class SegmentCheck {
   private static final int CHUNK_BYTES = 64 * 1024;
 
   private final Segment segment;
-  private final BatchSurvey.Bounds bounds;
+  private final BatchSurvey.SurveyBounds bounds;
   private final BatchJudge judge;
 
   /**

@@ -45,7 +45,7 @@ final class SegmentIndexes {
    */
   static Optional<SegmentIndexes> loadTail(Disk disk, Path directory, IndexTail tail)
       throws IOException {
-    BatchSurvey.Bounds bounds = tail.bounds();
+    BatchSurvey.SurveyBounds bounds = tail.bounds();
     SegmentSummary segment = bounds.summary();
     Path offsetFile = directory.resolve(SegmentNames.name(segment, SegmentNames.OFFSET_INDEX));
     Path timeFile = directory.resolve(SegmentNames.name(segment, SegmentNames.TIME_INDEX));
@@ -95,7 +95,7 @@ final class SegmentIndexes {
    */
   static Optional<SegmentIndexes> load(Disk disk, Path directory, IndexTail tail)
       throws IOException {
-    BatchSurvey.Bounds bounds = tail.bounds();
+    BatchSurvey.SurveyBounds bounds = tail.bounds();
     SegmentSummary segment = bounds.summary();
     long baseOffset = segment.baseOffset();
     Path offsetFile = directory.resolve(SegmentNames.name(segment, SegmentNames.OFFSET_INDEX));

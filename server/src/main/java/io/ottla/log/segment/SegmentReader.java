@@ -51,7 +51,9 @@ record SegmentReader(DiskFile file, Path path, long baseOffset, long sizeBytes, 
         }
         if (lastOffset(chunk, at) >= offset) {
           return wholeBatches(
-              new Found(chunk, at, positionBytes, batchBytes, expectedOffset), maxBytes, target);
+              new FoundBatch(chunk, at, positionBytes, batchBytes, expectedOffset),
+              maxBytes,
+              target);
         }
         expectedOffset = lastOffset(chunk, at) + 1;
         at += batchBytes;
@@ -201,10 +203,11 @@ record SegmentReader(DiskFile file, Path path, long baseOffset, long sizeBytes, 
    * @param start the batch's position in the chunk
    * @param sizeBytes the size of the batch, which may reach beyond the chunk
    */
-  private record Found(
+  private record FoundBatch(
       ByteBuffer chunk, int start, long chunkPositionBytes, int sizeBytes, long baseOffset) {}
 
-  private ByteBuffer wholeBatches(Found found, int maxBytes, ReadTarget target) throws IOException {
+  private ByteBuffer wholeBatches(FoundBatch found, int maxBytes, ReadTarget target)
+      throws IOException {
     ByteBuffer chunk = found.chunk;
     int start = found.start;
     long positionBytes = found.chunkPositionBytes + start;

@@ -8,7 +8,7 @@ import java.util.OptionalLong;
 public record SegmentTimes(Segment segment) {
   /** A look at the segment's file. */
   @FunctionalInterface
-  private interface Look<T> {
+  private interface FileLookup<T> {
     T by(SegmentReader reader, SegmentIndexes indexes) throws IOException;
   }
 
@@ -40,7 +40,7 @@ public record SegmentTimes(Segment segment) {
     return find((reader, indexes) -> reader.timestampNear(indexes, offset));
   }
 
-  private <T> T find(Look<T> look) throws IOException {
+  private <T> T find(FileLookup<T> look) throws IOException {
     try {
       return find(look, segment.indexes());
     } catch (WrongIndexException e) {
@@ -48,7 +48,7 @@ public record SegmentTimes(Segment segment) {
     }
   }
 
-  private <T> T find(Look<T> look, SegmentIndexes indexes) throws IOException {
+  private <T> T find(FileLookup<T> look, SegmentIndexes indexes) throws IOException {
     return segment.using(open -> look.by(segment.reader(open, BatchJudge.OF_ANY_EPOCH), indexes));
   }
 }

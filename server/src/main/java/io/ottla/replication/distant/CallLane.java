@@ -24,7 +24,7 @@ final class CallLane implements AutoCloseable {
   private final PeerClient client;
   private final ThreadFactory threads;
   private final boolean hasOwnConnection;
-  private final BlockingQueue<Waiting> waiting = new LinkedBlockingQueue<>();
+  private final BlockingQueue<QueuedCall> waiting = new LinkedBlockingQueue<>();
   private volatile @Nullable PeerConnection connection;
   private volatile boolean closed;
 
@@ -32,15 +32,16 @@ final class CallLane implements AutoCloseable {
   private boolean hasThread;
 
   /** Makes the request, as this may take a while for many entries. */
-  interface Request {
+  interface FrameSupplier {
     Frame frame() throws IOException;
   }
 
-  private record Waiting(Request request, Duration limit, CompletableFuture<Frame> answer) {}
+  private record QueuedCall(
+      FrameSupplier request, Duration limit, CompletableFuture<Frame> answer) {}
 
   /** Wakes the thread, so that it ends. */
-  private static final Waiting END =
-      new Waiting(
+  private static final QueuedCall END =
+      new QueuedCall(
           () -> {
             throw new IOException("the lane is closed");
           },
@@ -63,7 +64,7 @@ final class CallLane implements AutoCloseable {
    *
    * @param limit the usual time for the answer, once the request's turn has come
    */
-  CompletableFuture<Frame> call(Request request, Duration limit) {
+  CompletableFuture<Frame> call(FrameSupplier request, Duration limit) {
     CompletableFuture<Frame> answer = new CompletableFuture<>();
     try {
       ensureThread();
@@ -71,7 +72,7 @@ final class CallLane implements AutoCloseable {
       answer.completeExceptionally(new IOException("no thread for calls to another node", e));
       return answer;
     }
-    waiting.add(new Waiting(request, limit, answer));
+    waiting.add(new QueuedCall(request, limit, answer));
     if (closed) {
       failAll(); // the thread may have ended before
     }
@@ -88,7 +89,7 @@ final class CallLane implements AutoCloseable {
   private void run() {
     while (!closed) {
       try {
-        Waiting next = waiting.take();
+        QueuedCall next = waiting.take();
         exchange(next);
       } catch (InterruptedException e) {
         close(); // nobody interrupts it, but then it has to end
@@ -97,7 +98,7 @@ final class CallLane implements AutoCloseable {
     failAll();
   }
 
-  private void exchange(Waiting call) {
+  private void exchange(QueuedCall call) {
     try {
       Frame answer =
           hasOwnConnection
@@ -123,7 +124,7 @@ final class CallLane implements AutoCloseable {
   }
 
   private void failAll() {
-    for (Waiting left = waiting.poll(); left != null; left = waiting.poll()) {
+    for (QueuedCall left = waiting.poll(); left != null; left = waiting.poll()) {
       left.answer().completeExceptionally(new IOException("the link is closed"));
     }
   }

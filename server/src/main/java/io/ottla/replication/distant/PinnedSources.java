@@ -40,7 +40,7 @@ final class PinnedSources {
   private final Duration lease;
   private final LongSupplier nanos;
   private final Executor later;
-  private final Pace pace = new Pace(BYTES_PER_SECOND);
+  private final CopyPace pace = new CopyPace(BYTES_PER_SECOND);
   private final AtomicLong lastId = new AtomicLong();
   private final Map<Long, Pinned> pinned = new ConcurrentHashMap<>();
 
@@ -59,7 +59,7 @@ final class PinnedSources {
   }
 
   /** The reply to a request for a source. */
-  record Lease(long id, int checkpointBytes) {}
+  record SourceLease(long id, int checkpointBytes) {}
 
   PinnedSources() {
     this(LEASE, System::nanoTime);
@@ -74,7 +74,7 @@ final class PinnedSources {
   }
 
   /** Takes over a source until it is released or forgotten. */
-  Lease add(ReplicaSource source) throws IOException {
+  SourceLease add(ReplicaSource source) throws IOException {
     Pinned added;
     try {
       added = new Pinned(source, nanos.getAsLong());
@@ -85,7 +85,7 @@ final class PinnedSources {
     long id = lastId.incrementAndGet();
     pinned.put(id, added);
     later.execute(() -> releaseIfForgotten(id));
-    return new Lease(id, added.checkpoint.length);
+    return new SourceLease(id, added.checkpoint.length);
   }
 
   private void releaseIfForgotten(long id) {

@@ -2,7 +2,7 @@ package io.ottla.replication.distant;
 
 import io.ottla.peer.Frame;
 import io.ottla.peer.PeerService;
-import io.ottla.replication.distant.PinnedSources.Lease;
+import io.ottla.replication.distant.PinnedSources.SourceLease;
 import io.ottla.replication.group.GroupSpec;
 import io.ottla.replication.group.ReplicaStatus;
 import io.ottla.replication.journal.GroupNote;
@@ -73,39 +73,39 @@ public final class RaftInbox implements PeerService {
 
   @Override
   public Answers connected() {
-    return new Connection();
+    return new InboxConnection();
   }
 
-  private final class Connection implements Answers {
+  private final class InboxConnection implements Answers {
     /** The replica that takes the entries of this connection; null before the first request. */
     private @Nullable LocalReplica taking;
 
     @Override
     public Frame answer(Frame request) throws IOException {
       LinkRpc here = network.here(brokerId);
-      Call call = Call.of(request);
+      BrokerCall call = BrokerCall.of(request);
       return switch (call) {
         case VOTE ->
             call.frame(here.voteForDistant(RequestVoteRequestProto.parseFrom(request.body())));
         case STAND ->
             call.frame(here.stand(StartLeaderElectionRequestProto.parseFrom(request.body())));
-        case APPEND, NOTICE -> call.frame(append(here, call, Call.body(request, Long.BYTES)));
+        case APPEND, NOTICE -> call.frame(append(here, call, BrokerCall.body(request, Long.BYTES)));
         case REPORT -> call.frame(report().toBytes());
         case REBUILD -> {
-          rebuild(Call.body(request, Integer.BYTES + 2 * Long.BYTES));
+          rebuild(BrokerCall.body(request, Integer.BYTES + 2 * Long.BYTES));
           yield call.frame(new byte[0]);
         }
         case SOURCE ->
-            call.frame(source(Call.body(request, 2 * Integer.BYTES + 2 * Long.BYTES + 1)));
-        case READ -> call.frame(read(Call.body(request, 2 * Integer.BYTES + 2 * Long.BYTES)));
+            call.frame(source(BrokerCall.body(request, 2 * Integer.BYTES + 2 * Long.BYTES + 1)));
+        case READ -> call.frame(read(BrokerCall.body(request, 2 * Integer.BYTES + 2 * Long.BYTES)));
         case RELEASE -> {
-          sources.release(Call.body(request, Long.BYTES).getLong());
+          sources.release(BrokerCall.body(request, Long.BYTES).getLong());
           yield call.frame(new byte[0]);
         }
       };
     }
 
-    private AppendEntriesReplyProto append(LinkRpc here, Call call, ByteBuffer body)
+    private AppendEntriesReplyProto append(LinkRpc here, BrokerCall call, ByteBuffer body)
         throws IOException {
       long leaderEnd = body.getLong();
       // The entries stay views on the frame, which nobody changes.
@@ -114,10 +114,10 @@ public final class RaftInbox implements PeerService {
       AppendEntriesRequestProto request = AppendEntriesRequestProto.parseFrom(bytes);
       LocalReplica replica =
           here.link(ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId()));
-      if (call == Call.APPEND && taking == null) {
+      if (call == BrokerCall.APPEND && taking == null) {
         taking = replica;
       }
-      if (call == Call.APPEND && taking != replica) {
+      if (call == BrokerCall.APPEND && taking != replica) {
         throw new IOException("another replica has taken the place of the one that was called");
       }
       AppendEntriesReplyProto reply = replica.appendInTurn(request, leaderEnd);
@@ -170,7 +170,7 @@ public final class RaftInbox implements PeerService {
       journalEnd = GroupNote.later(journalEnd, endAfterLateReplies(spec, forBroker));
     }
     Optional<ReplicaSource> found = broker().source(spec.number(), new Needed(journalEnd, lost));
-    Lease lease = found.isPresent() ? sources.add(found.get()) : new Lease(0, 0);
+    SourceLease lease = found.isPresent() ? sources.add(found.get()) : new SourceLease(0, 0);
     return ByteBuffer.allocate(Long.BYTES + Integer.BYTES)
         .putLong(lease.id())
         .putInt(lease.checkpointBytes())

@@ -66,14 +66,14 @@ public final class RemoteLink implements BrokerLink, TransportEnd, AutoCloseable
   /** Votes wait for the other broker's disk, so they may be slow between quick reports. */
   private final Slowness votes = new Slowness(SLOW_ANSWERS);
 
-  private volatile Heard heard = new Heard(BrokerReport.NONE, System.nanoTime());
+  private volatile LastReport heard = new LastReport(BrokerReport.NONE, System.nanoTime());
   private volatile long failedNanos = System.nanoTime() - PAUSE_NANOS;
   private volatile boolean closed;
 
   /** The time at which the last quick report came. */
   private volatile long awakeNanos = System.nanoTime();
 
-  private record Heard(BrokerReport report, long holdsUntilNanos) {}
+  private record LastReport(BrokerReport report, long holdsUntilNanos) {}
 
   private RemoteLink(
       ClusterNetwork network,
@@ -123,14 +123,14 @@ public final class RemoteLink implements BrokerLink, TransportEnd, AutoCloseable
   private boolean hasReported() {
     try {
       long begunNanos = System.nanoTime();
-      Frame answer = client.call(Call.REPORT.frame(new byte[0]), CALL_LIMIT);
+      Frame answer = client.call(BrokerCall.REPORT.frame(new byte[0]), CALL_LIMIT);
       long now = System.nanoTime();
       reports.answered(begunNanos, now);
       if (now - begunNanos < ASK_EVERY_NANOS) {
         awakeNanos = now;
       }
       long untilNanos = now + REPORT_HOLDS_NANOS + 2 * (now - begunNanos);
-      heard = new Heard(BrokerReport.parse(bytes(answer)), untilNanos);
+      heard = new LastReport(BrokerReport.parse(bytes(answer)), untilNanos);
       loss.answered();
       return true;
     } catch (ConnectException e) {
@@ -154,7 +154,7 @@ public final class RemoteLink implements BrokerLink, TransportEnd, AutoCloseable
   }
 
   private BrokerReport report() {
-    Heard last = heard;
+    LastReport last = heard;
     boolean holds = System.nanoTime() - last.holdsUntilNanos() < 0;
     return holds ? last.report() : BrokerReport.NONE;
   }
@@ -204,7 +204,7 @@ public final class RemoteLink implements BrokerLink, TransportEnd, AutoCloseable
   @Override
   public RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException {
     long begunNanos = System.nanoTime();
-    Frame answer = client.call(Call.VOTE.frame(request), CALL_LIMIT);
+    Frame answer = client.call(BrokerCall.VOTE.frame(request), CALL_LIMIT);
     if (!request.getPreVote()) {
       // Only the wait beside quick reports counts. The rest may be a process that stood still.
       votes.answered(begunNanos, begunNanos + Math.max(0, awakeNanos - begunNanos));
@@ -216,7 +216,7 @@ public final class RemoteLink implements BrokerLink, TransportEnd, AutoCloseable
   public StartLeaderElectionReplyProto stand(StartLeaderElectionRequestProto request)
       throws IOException {
     return StartLeaderElectionReplyProto.parseFrom(
-        client.call(Call.STAND.frame(request), CALL_LIMIT).body());
+        client.call(BrokerCall.STAND.frame(request), CALL_LIMIT).body());
   }
 
   @Override
@@ -231,7 +231,7 @@ public final class RemoteLink implements BrokerLink, TransportEnd, AutoCloseable
 
   /** Asks on a thread of its own. If the call fails, the leader finds the same again. */
   private void rebuild(int group, TermIndex lost) {
-    Frame request = Call.REBUILD.frame(new byte[Integer.BYTES + 2 * Long.BYTES]);
+    Frame request = BrokerCall.REBUILD.frame(new byte[Integer.BYTES + 2 * Long.BYTES]);
     request.body().putInt(group).putLong(lost.getTerm()).putLong(lost.getIndex());
     Thread.startVirtualThread(
         () -> {
@@ -254,7 +254,7 @@ public final class RemoteLink implements BrokerLink, TransportEnd, AutoCloseable
             .put((byte) (needed.lost() ? 1 : 0))
             .array();
     return RemoteReplicaSource.open(
-        client, brokerId, network.spec(group), Call.SOURCE.frame(request));
+        client, brokerId, network.spec(group), BrokerCall.SOURCE.frame(request));
   }
 
   @Override

@@ -66,7 +66,7 @@ final class RemoteReplica implements ReplicaLink {
       AppendEntriesRequestProto request, long leaderEnd, Lane lane) {
     usedNanos = System.nanoTime();
     Duration limit = request.getEntriesCount() == 0 ? EMPTY_LIMIT : replyLimit;
-    Call call = lane == Lane.ENTRIES ? Call.APPEND : Call.NOTICE;
+    BrokerCall call = lane == Lane.ENTRIES ? BrokerCall.APPEND : BrokerCall.NOTICE;
     return (lane == Lane.ENTRIES ? entries : beside)
         .call(() -> call.frame(leaderEnd, request), limit)
         .thenApply(RemoteReplica::reply)

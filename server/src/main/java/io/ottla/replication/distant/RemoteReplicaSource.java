@@ -1,8 +1,8 @@
 package io.ottla.replication.distant;
 
+import io.ottla.peer.CallRefusedException;
 import io.ottla.peer.Frame;
 import io.ottla.peer.PeerClient;
-import io.ottla.peer.RefusedException;
 import io.ottla.replication.group.Checkpoint;
 import io.ottla.replication.group.GroupSpec;
 import io.ottla.replication.group.ReplicatedState.PinnedFile;
@@ -107,7 +107,7 @@ final class RemoteReplicaSource implements ReplicaSource {
     while (true) {
       try {
         return read(client, lease, number, target, positionBytes);
-      } catch (RefusedException | NoSuchFileException e) {
+      } catch (CallRefusedException | NoSuchFileException e) {
         throw e;
       } catch (IOException e) {
         if (System.nanoTime() - startedNanos > TRY_NANOS
@@ -128,7 +128,7 @@ final class RemoteReplicaSource implements ReplicaSource {
         .putInt(number)
         .putLong(positionBytes)
         .putInt(target.remaining());
-    ByteBuffer answer = client.call(Call.READ.frame(request), READ_LIMIT).body();
+    ByteBuffer answer = client.call(BrokerCall.READ.frame(request), READ_LIMIT).body();
     byte result = answer.get();
     if (result == GONE) {
       throw new NoSuchFileException("file " + number + " of the checkpoint is gone");
@@ -150,7 +150,7 @@ final class RemoteReplicaSource implements ReplicaSource {
   private static void release(PeerClient client, long lease) {
     try {
       byte[] request = ByteBuffer.allocate(Long.BYTES).putLong(lease).array();
-      var _ = client.call(Call.RELEASE.frame(request), READ_LIMIT);
+      var _ = client.call(BrokerCall.RELEASE.frame(request), READ_LIMIT);
     } catch (IOException e) {
       // The other broker will notice that nobody reads.
     }

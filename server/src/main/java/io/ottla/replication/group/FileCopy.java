@@ -19,7 +19,7 @@ public final class FileCopy {
 
   /** The source of the bytes. */
   @FunctionalInterface
-  public interface Source {
+  public interface CopySource {
     /** Reads as {@link DiskFile#read} does; returns 0 at or behind the end. */
     int read(ByteBuffer target, long positionBytes) throws IOException;
   }
@@ -34,7 +34,7 @@ public final class FileCopy {
    * @throws IOException also if the copy was abandoned
    */
   public static void copy(
-      Disk disk, Source source, long lengthBytes, Path target, BooleanSupplier abandoned)
+      Disk disk, CopySource source, long lengthBytes, Path target, BooleanSupplier abandoned)
       throws IOException {
     ByteBuffer chunk = ByteBuffer.allocateDirect(CHUNK_BYTES);
     try (DiskFile out = disk.open(target, OpenMode.CREATE)) {

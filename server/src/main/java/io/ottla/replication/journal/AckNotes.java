@@ -45,7 +45,7 @@ public final class AckNotes implements AutoCloseable {
 
   /** Makes new notes from the old ones. */
   @FunctionalInterface
-  public interface Change {
+  public interface NoteChange {
     Map<UUID, GroupNote> apply(Map<UUID, GroupNote> old) throws IOException;
   }
 
@@ -137,7 +137,7 @@ public final class AckNotes implements AutoCloseable {
    * @param newest makes the new notes
    * @param onFailed called at the first failure, which ends the periodic writes
    */
-  public void every(long periodMs, Change newest, Consumer<Throwable> onFailed) {
+  public void every(long periodMs, NoteChange newest, Consumer<Throwable> onFailed) {
     long forceNanos = TimeUnit.MILLISECONDS.toNanos(periodMs * PERIODS_PER_FORCE);
     forced = orTell(() -> write(newest.apply(notes)), onFailed);
     Runnable periodic =
@@ -153,11 +153,11 @@ public final class AckNotes implements AutoCloseable {
     var _ = thread.scheduleWithFixedDelay(periodic, periodMs, periodMs, TimeUnit.MILLISECONDS);
   }
 
-  private interface Work {
+  private interface NoteWork {
     void run() throws IOException;
   }
 
-  private static Runnable orTell(Work work, Consumer<Throwable> onFailed) {
+  private static Runnable orTell(NoteWork work, Consumer<Throwable> onFailed) {
     return () -> {
       try {
         work.run();
@@ -178,7 +178,7 @@ public final class AckNotes implements AutoCloseable {
   }
 
   /** Writes changed notes now. They are durable when this returns. */
-  public void now(Change newest) throws IOException {
+  public void now(NoteChange newest) throws IOException {
     call(
         () -> {
           write(newest.apply(notes));

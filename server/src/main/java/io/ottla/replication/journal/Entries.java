@@ -39,7 +39,7 @@ final class Entries {
    *     envelope
    * @param nextPosition the position where the next entry begins
    */
-  record Found(
+  record IntactEntry(
       long term,
       long index,
       byte envelopeVersion,
@@ -56,13 +56,13 @@ final class Entries {
    * @param mostTerm inclusive
    * @param stamp the entry's stamp, if it must have a certain one
    */
-  record Wanted(
+  record EntryFilter(
       long leastIndex, long mostIndex, long leastTerm, long mostTerm, OptionalLong stamp) {
-    static Wanted index(long index) {
-      return new Wanted(index, index, 0, Long.MAX_VALUE, OptionalLong.empty());
+    static EntryFilter index(long index) {
+      return new EntryFilter(index, index, 0, Long.MAX_VALUE, OptionalLong.empty());
     }
 
-    private boolean isMetBy(Found found) {
+    private boolean isMetBy(IntactEntry found) {
       return found.index() >= leastIndex
           && found.index() <= mostIndex
           && found.term() >= leastTerm
@@ -77,7 +77,7 @@ final class Entries {
   }
 
   /** Returns the intact entry at this position, if it has the wanted properties. */
-  static Optional<Found> at(byte[] bytes, int position, Wanted wanted) {
+  static Optional<IntactEntry> at(byte[] bytes, int position, EntryFilter wanted) {
     return beginAt(bytes, position, wanted).filter(found -> isIntact(bytes, position, found));
   }
 
@@ -85,8 +85,8 @@ final class Entries {
    * Returns the entry that seems to begin at this position, if it has the wanted properties. Only
    * the checksum can tell whether it is a real entry.
    */
-  static Optional<Found> beginAt(byte[] bytes, int position, Wanted wanted) {
-    Cursor in = new Cursor(bytes, position);
+  static Optional<IntactEntry> beginAt(byte[] bytes, int position, EntryFilter wanted) {
+    VarintReader in = new VarintReader(bytes, position);
     int length = lengthAt(in);
     if (length <= 0 || in.position + (long) length + Integer.BYTES > bytes.length) {
       return Optional.empty();
@@ -95,7 +95,7 @@ final class Entries {
   }
 
   /** Returns whether the entry's checksum is right. */
-  static boolean isIntact(byte[] bytes, int position, Found found) {
+  static boolean isIntact(byte[] bytes, int position, IntactEntry found) {
     int end = found.nextPosition() - Integer.BYTES;
     CRC32C checksum = new CRC32C();
     checksum.update(bytes, position, end - position);
@@ -107,14 +107,14 @@ final class Entries {
    * Returns the position itself if there is no valid length.
    */
   static int plausibleEnd(byte[] bytes, int position) {
-    Cursor in = new Cursor(bytes, position);
+    VarintReader in = new VarintReader(bytes, position);
     int length = lengthAt(in);
     return length <= 0
         ? position
         : (int) Math.min(bytes.length, in.position + (long) length + Integer.BYTES);
   }
 
-  private static int lengthAt(Cursor in) {
+  private static int lengthAt(VarintReader in) {
     long length = in.varint();
     return length <= 0 || length > MAX_LENGTH ? 0 : (int) length;
   }
@@ -123,7 +123,7 @@ final class Entries {
    * Reads the start of an entry. Returns null if these are not the first bytes of one. The format
    * leaves out numbers that are 0.
    */
-  private static @Nullable Found header(Cursor in, int end) {
+  private static @Nullable IntactEntry header(VarintReader in, int end) {
     if (!in.take(TERM_TAG)) {
       return null;
     }
@@ -144,18 +144,19 @@ final class Entries {
             version == Envelope.VERSION
                 ? OptionalLong.of(data.getLong(at + Envelope.HEADER_BYTES_V1))
                 : OptionalLong.empty();
-        return new Found(term, index, version, stamp, data.getLong(at + 1 + Long.BYTES), next);
+        return new IntactEntry(
+            term, index, version, stamp, data.getLong(at + 1 + Long.BYTES), next);
       }
     }
-    return new Found(term, index, (byte) 0, OptionalLong.empty(), -1, next);
+    return new IntactEntry(term, index, (byte) 0, OptionalLong.empty(), -1, next);
   }
 
   /** Reads numbers one after the other. Returns -1 if there is no number. */
-  private static final class Cursor {
+  private static final class VarintReader {
     final byte[] bytes;
     int position;
 
-    Cursor(byte[] bytes, int position) {
+    VarintReader(byte[] bytes, int position) {
       this.bytes = bytes;
       this.position = position;
     }

@@ -26,7 +26,7 @@ final class HalfCut {
 
   /** Finishes or undoes the cut. One owner at a time. May be interrupted anywhere and repeated. */
   static void settle(Disk disk, JournalMender mender, Path journal) throws IOException {
-    List<Segment> segments = Segment.list(disk, journal);
+    List<JournalFile> segments = JournalFile.list(disk, journal);
     int newestClosed = segments.size() - 1;
     while (newestClosed >= 0 && segments.get(newestClosed).isOpen()) {
       newestClosed--;
@@ -34,14 +34,14 @@ final class HalfCut {
     if (newestClosed < 0) {
       return;
     }
-    Segment segment = segments.get(newestClosed);
+    JournalFile segment = segments.get(newestClosed);
     SegmentWalk walk = SegmentWalk.of(disk, segment);
     if (walk.next() <= segment.last() + 1) {
       return;
     }
-    List<Segment> behind = segments.subList(newestClosed + 1, segments.size());
+    List<JournalFile> behind = segments.subList(newestClosed + 1, segments.size());
     boolean isFollowed = false;
-    for (Segment each : behind) {
+    for (JournalFile each : behind) {
       isFollowed |= SegmentWalk.of(disk, each).last().isPresent();
     }
     LOG.warn(
@@ -56,7 +56,8 @@ final class HalfCut {
       }
     } else {
       mender.setAside(behind);
-      disk.rename(segment.path(), journal.resolve(Segment.name(segment.first(), walk.next() - 1)));
+      disk.rename(
+          segment.path(), journal.resolve(JournalFile.name(segment.first(), walk.next() - 1)));
       disk.forceDirectory(journal);
     }
   }

@@ -48,7 +48,7 @@ final class JournalMender {
       if (name.startsWith(MENDED) && !name.endsWith(".tmp")) {
         Path place = journal.resolve(name.substring(MENDED.length()));
         long first = Long.parseLong(name.replaceFirst("\\D+", "").split("-", 2)[0]);
-        setAside(Segment.list(disk, journal).stream().filter(s -> s.first() < first).toList());
+        setAside(JournalFile.list(disk, journal).stream().filter(s -> s.first() < first).toList());
         disk.rename(path, place);
         disk.forceDirectory(journal);
       }
@@ -58,7 +58,7 @@ final class JournalMender {
   /**
    * Replaces a file and all files before it by the file's entries from the index {@code first} on.
    */
-  void rewrite(Segment damaged, long first, byte[] bytes, int position, int end)
+  void rewrite(JournalFile damaged, long first, byte[] bytes, int position, int end)
       throws IOException {
     ByteArrayOutputStream kept = new ByteArrayOutputStream();
     kept.writeBytes(Entries.MAGIC);
@@ -68,12 +68,12 @@ final class JournalMender {
         damaged.path(),
         first);
     disk.writeDurably(
-        journal.resolve(MENDED + Segment.name(first, damaged.last())), kept.toByteArray());
+        journal.resolve(MENDED + JournalFile.name(first, damaged.last())), kept.toByteArray());
     finish();
   }
 
   /** Moves files out of the journal, into {@code aside}. */
-  void setAside(List<Segment> segments) throws IOException {
+  void setAside(List<JournalFile> segments) throws IOException {
     if (segments.isEmpty()) {
       return;
     }
@@ -83,7 +83,7 @@ final class JournalMender {
       hasTakenOut = true;
     }
     disk.createDirectories(aside);
-    for (Segment segment : segments) {
+    for (JournalFile segment : segments) {
       LOG.warn("journal file set aside: file={} to={}", segment.path(), aside);
       disk.rename(segment.path(), aside.resolve(segment.name()));
     }

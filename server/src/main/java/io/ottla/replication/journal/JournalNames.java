@@ -100,7 +100,7 @@ public final class JournalNames {
     }
     open = null;
     Path newest = null;
-    for (Segment segment : Segment.list(disk, journal)) {
+    for (JournalFile segment : JournalFile.list(disk, journal)) {
       newest = segment.isOpen() ? segment.path() : newest;
     }
     if (cut) {

@@ -16,13 +16,14 @@ import org.apache.ratis.server.protocol.TermIndex;
 public final class JournalPrefix {
   private final Disk disk;
   private final TermIndex end;
-  private final List<Piece> pieces;
+  private final List<FileEntries> pieces;
   private final Optional<String> damage;
 
   /** The entries of one file, which all have the same term. */
-  private record Piece(Path path, long first, long last, int position, int endPosition) {}
+  private record FileEntries(Path path, long first, long last, int position, int endPosition) {}
 
-  private JournalPrefix(Disk disk, TermIndex end, List<Piece> pieces, Optional<String> damage) {
+  private JournalPrefix(
+      Disk disk, TermIndex end, List<FileEntries> pieces, Optional<String> damage) {
     this.disk = disk;
     this.end = end;
     this.pieces = List.copyOf(pieces);
@@ -38,8 +39,8 @@ public final class JournalPrefix {
    */
   public static JournalPrefix find(Disk disk, Path journal, TermIndex checkpoint)
       throws IOException {
-    List<Segment> segments = Segment.list(disk, journal);
-    List<Piece> pieces = new ArrayList<>();
+    List<JournalFile> segments = JournalFile.list(disk, journal);
+    List<FileEntries> pieces = new ArrayList<>();
     TermIndex end = checkpoint;
     long next = checkpoint.getIndex() + 1;
     int at = 0;
@@ -48,7 +49,7 @@ public final class JournalPrefix {
     }
     Optional<String> damage = Optional.empty();
     for (; at < segments.size() && damage.isEmpty(); at++) {
-      Segment segment = segments.get(at);
+      JournalFile segment = segments.get(at);
       if (segment.first() > next) {
         damage = Optional.of("journal has a gap between " + next + " and " + segment.first());
         break;
@@ -65,7 +66,8 @@ public final class JournalPrefix {
         }
       }
       if (position >= 0 && walk.next() > next) {
-        pieces.add(new Piece(segment.path(), first, walk.next() - 1, position, walk.cutPosition()));
+        pieces.add(
+            new FileEntries(segment.path(), first, walk.next() - 1, position, walk.cutPosition()));
         next = walk.next();
         end = walk.last().orElseThrow();
       }
@@ -76,7 +78,7 @@ public final class JournalPrefix {
 
   /** Returns a sign that more entries were there, if there is one. A torn tail is no such sign. */
   private static Optional<String> damageBehind(SegmentWalk walk, long next) {
-    Segment segment = walk.segment;
+    JournalFile segment = walk.segment;
     if (segment.isOpen()) {
       return walk.committedBehind(next);
     }
@@ -106,13 +108,13 @@ public final class JournalPrefix {
    * @param journal an empty directory; its names are durable when this returns
    */
   public void write(Path journal) throws IOException {
-    for (Piece piece : pieces) {
+    for (FileEntries piece : pieces) {
       ByteArrayOutputStream kept = new ByteArrayOutputStream();
       kept.writeBytes(Entries.MAGIC);
       byte[] bytes = disk.readAll(piece.path());
       kept.write(bytes, piece.position(), piece.endPosition() - piece.position());
       disk.writeDurably(
-          journal.resolve(Segment.name(piece.first(), piece.last())), kept.toByteArray());
+          journal.resolve(JournalFile.name(piece.first(), piece.last())), kept.toByteArray());
     }
   }
 }

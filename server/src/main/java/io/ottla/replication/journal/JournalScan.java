@@ -32,10 +32,10 @@ public final class JournalScan {
   private final Disk disk;
   private final TermIndex checkpoint;
   private final JournalMender mender;
-  private final List<Segment> segments;
+  private final List<JournalFile> segments;
 
   private JournalScan(
-      Disk disk, TermIndex checkpoint, JournalMender mender, List<Segment> segments) {
+      Disk disk, TermIndex checkpoint, JournalMender mender, List<JournalFile> segments) {
     this.disk = disk;
     this.checkpoint = checkpoint;
     this.mender = mender;
@@ -53,7 +53,7 @@ public final class JournalScan {
     JournalMender mender = new JournalMender(disk, journal);
     mender.finish();
     HalfCut.settle(disk, mender, journal);
-    List<Segment> segments = new ArrayList<>(Segment.list(disk, journal));
+    List<JournalFile> segments = new ArrayList<>(JournalFile.list(disk, journal));
     return new JournalScan(disk, checkpoint, mender, segments).judge();
   }
 
@@ -73,7 +73,7 @@ public final class JournalScan {
    * behind it. Otherwise a power cut in between would leave neither the old entries nor the new.
    */
   public static void force(Disk disk, Path journal) throws IOException {
-    for (Segment segment : Segment.list(disk, journal).reversed()) {
+    for (JournalFile segment : JournalFile.list(disk, journal).reversed()) {
       try (DiskFile file = disk.open(segment.path(), OpenMode.READ_WRITE)) {
         file.force();
       }
@@ -122,7 +122,7 @@ public final class JournalScan {
   private int takeOutDamageBefore(int start) throws IOException {
     long next = segments.get(start).first();
     for (int i = start - 1; i >= 0; i--) {
-      Segment segment = segments.get(i);
+      JournalFile segment = segments.get(i);
       SegmentWalk walk = SegmentWalk.of(disk, segment);
       if (!walk.isWhole() || walk.next() != next) {
         LOG.warn(
@@ -144,7 +144,7 @@ public final class JournalScan {
    * checkpoint must still be there.
    */
   private Judged judgeDamagedStart(SegmentWalk walk, int start) throws IOException {
-    Segment segment = walk.segment;
+    JournalFile segment = walk.segment;
     long first = checkpoint.getIndex() + 1;
     boolean holdsMore = segment.isOpen() || segment.last() >= first;
     int position = holdsMore ? walk.find(first) : -1;
@@ -185,7 +185,7 @@ public final class JournalScan {
     TermIndex end = checkpoint;
     boolean empty = start == 0;
     for (int i = start; ; ) {
-      Segment segment = now.segment;
+      JournalFile segment = now.segment;
       if (!segment.isOpen() && !now.isWhole()) {
         return Judged.lost(segment.name() + " is damaged at entry " + now.next());
       }

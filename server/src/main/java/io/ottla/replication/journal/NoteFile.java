@@ -89,7 +89,7 @@ final class NoteFile {
   /** An opened file and its notes, which are empty if the file was missing or damaged. */
   record Opened(NoteFile file, Optional<Map<UUID, GroupNote>> notes) {}
 
-  private record Slot(long sequence, int slotBytes, Map<UUID, GroupNote> notes) {}
+  private record NoteSlot(long sequence, int slotBytes, Map<UUID, GroupNote> notes) {}
 
   static Opened open(Disk disk, Path broker) throws IOException {
     Path path = broker.resolve(NAME);
@@ -97,7 +97,7 @@ final class NoteFile {
       return empty(disk, path);
     }
     byte[] bytes = disk.readAll(path);
-    Optional<Slot> newest = newest(bytes);
+    Optional<NoteSlot> newest = newest(bytes);
     if (newest.isEmpty()) {
       Path aside = path.resolveSibling(NAME + ".damaged");
       LOG.warn("note of what was acked is damaged, set aside: path={} to={}", path, aside);
@@ -117,26 +117,26 @@ final class NoteFile {
   }
 
   private static long sequenceIn(byte[] bytes, int slot, int slotBytes) throws IOException {
-    return parse(bytes, slot, slotBytes).map(Slot::sequence).orElse(-1L);
+    return parse(bytes, slot, slotBytes).map(NoteSlot::sequence).orElse(-1L);
   }
 
   /** Reads the notes without changing the file. Returns empty if it is missing or damaged. */
   static Optional<Map<UUID, GroupNote>> look(Disk disk, Path broker) throws IOException {
     Path path = broker.resolve(NAME);
-    return disk.exists(path) ? newest(disk.readAll(path)).map(Slot::notes) : Optional.empty();
+    return disk.exists(path) ? newest(disk.readAll(path)).map(NoteSlot::notes) : Optional.empty();
   }
 
   /**
    * Returns the newest whole slot. Tries each slot size for which the file has room, since all
    * slots of a file have the same size.
    */
-  private static Optional<Slot> newest(byte[] bytes) throws IOException {
-    Optional<Slot> newest = Optional.empty();
+  private static Optional<NoteSlot> newest(byte[] bytes) throws IOException {
+    Optional<NoteSlot> newest = Optional.empty();
     long largest = LEAST_SLOT_BYTES + 2L * bytes.length;
     for (long size = LEAST_SLOT_BYTES; size <= largest; size *= 2) {
       for (int slot = 0; slot < SLOTS; slot++) {
-        Optional<Slot> found = parse(bytes, slot, size);
-        long before = newest.map(Slot::sequence).orElse(-1L);
+        Optional<NoteSlot> found = parse(bytes, slot, size);
+        long before = newest.map(NoteSlot::sequence).orElse(-1L);
         if (found.filter(slotFound -> slotFound.sequence() > before).isPresent()) {
           newest = found;
         }
@@ -216,11 +216,11 @@ final class NoteFile {
     openIfClosed();
   }
 
-  private interface Step {
+  private interface NoteWrite {
     void run() throws IOException;
   }
 
-  private void doOrFail(Step step) throws IOException {
+  private void doOrFail(NoteWrite step) throws IOException {
     if (failure != null) {
       throw new IOException("note was not written before", failure);
     }
@@ -291,7 +291,8 @@ final class NoteFile {
   }
 
   /** Reads a slot. Returns empty if the slot is damaged, was never written, or has another size. */
-  private static Optional<Slot> parse(byte[] bytes, int slot, long slotBytes) throws IOException {
+  private static Optional<NoteSlot> parse(byte[] bytes, int slot, long slotBytes)
+      throws IOException {
     long position = slot * slotBytes;
     if (bytes.length < position + LEAST_HEADER_BYTES + 2 * Integer.BYTES) {
       return Optional.empty();
@@ -319,7 +320,7 @@ final class NoteFile {
     }
     try (DataInputStream in =
         new DataInputStream(new ByteArrayInputStream(bytes, header.position(), length))) {
-      return Optional.of(new Slot(sequence, (int) slotBytes, readNotes(in)));
+      return Optional.of(new NoteSlot(sequence, (int) slotBytes, readNotes(in)));
     }
   }
 

@@ -1,8 +1,8 @@
 package io.ottla.replication.journal;
 
 import io.ottla.disk.Disk;
-import io.ottla.replication.journal.Entries.Found;
-import io.ottla.replication.journal.Entries.Wanted;
+import io.ottla.replication.journal.Entries.EntryFilter;
+import io.ottla.replication.journal.Entries.IntactEntry;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -25,7 +25,7 @@ final class SegmentWalk {
    */
   private static final long MOST_SUMMED = 16;
 
-  final Segment segment;
+  final JournalFile segment;
   final byte[] bytes;
   private int cutPosition;
   private int namedEndPosition;
@@ -35,13 +35,13 @@ final class SegmentWalk {
   private byte envelopeVersion;
   private OptionalLong stamp = OptionalLong.empty();
 
-  private SegmentWalk(Segment segment, byte[] bytes) {
+  private SegmentWalk(JournalFile segment, byte[] bytes) {
     this.segment = segment;
     this.bytes = bytes;
     this.next = segment.first();
   }
 
-  static SegmentWalk of(Disk disk, Segment segment) throws IOException {
+  static SegmentWalk of(Disk disk, JournalFile segment) throws IOException {
     SegmentWalk walk = new SegmentWalk(segment, disk.readAll(segment.path()));
     if (Entries.startWithMagic(walk.bytes)) {
       walk.goOn(Entries.MAGIC.length);
@@ -53,7 +53,7 @@ final class SegmentWalk {
   void goOn(int position) {
     cutPosition = position;
     while (true) {
-      Optional<Found> found = Entries.at(bytes, cutPosition, Wanted.index(next));
+      Optional<IntactEntry> found = Entries.at(bytes, cutPosition, EntryFilter.index(next));
       if (found.isEmpty()) {
         return;
       }
@@ -113,9 +113,9 @@ final class SegmentWalk {
    * Returns the position of the first intact entry with the wanted properties, at or behind {@code
    * from}; -1 if there is none.
    */
-  private int nextFrom(int from, Wanted wanted) {
+  private int nextFrom(int from, EntryFilter wanted) {
     for (int position = from; position < bytes.length && summedBytes < mostSummed(); position++) {
-      Optional<Found> found =
+      Optional<IntactEntry> found =
           bytes[position] == 0 ? Optional.empty() : Entries.beginAt(bytes, position, wanted);
       if (found.isPresent()) {
         summedBytes += found.get().nextPosition() - position;
@@ -131,10 +131,10 @@ final class SegmentWalk {
     return MOST_SUMMED * bytes.length;
   }
 
-  private Wanted wanted(long leastIndex, long mostIndex) {
+  private EntryFilter wanted(long leastIndex, long mostIndex) {
     return term > 0
-        ? new Wanted(leastIndex, mostIndex, term, term, stamp)
-        : new Wanted(leastIndex, mostIndex, 1, Long.MAX_VALUE, stamp);
+        ? new EntryFilter(leastIndex, mostIndex, term, term, stamp)
+        : new EntryFilter(leastIndex, mostIndex, 1, Long.MAX_VALUE, stamp);
   }
 
   /**
@@ -146,12 +146,12 @@ final class SegmentWalk {
    */
   Optional<String> committedBehind(long cutIndex) {
     long mostIndex = cutIndex + (bytes.length - cutPosition) / LEAST_ENTRY_BYTES + 1;
-    Wanted wanted = wanted(cutIndex + 1, mostIndex);
+    EntryFilter wanted = wanted(cutIndex + 1, mostIndex);
     boolean unstamped = stamp.isEmpty() && envelopeVersion == 0;
     int position =
         unstamped && cutPosition > 0 ? Entries.plausibleEnd(bytes, cutPosition) : cutPosition;
     while ((position = nextFrom(position, wanted)) >= 0) {
-      Found entry = Entries.beginAt(bytes, position, wanted).orElseThrow();
+      IntactEntry entry = Entries.beginAt(bytes, position, wanted).orElseThrow();
       if (entry.envelopeVersion() >= envelopeVersion
           && entry.commitIndex() >= cutIndex
           && entry.commitIndex() < entry.index()) {

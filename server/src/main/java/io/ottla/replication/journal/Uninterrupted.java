@@ -13,7 +13,7 @@ public final class Uninterrupted {
    * @param <E> the exception that the wait can throw besides
    */
   @FunctionalInterface
-  public interface Wait<E extends Exception> {
+  public interface BlockingCall<E extends Exception> {
     void await() throws InterruptedException, E;
   }
 
@@ -21,7 +21,7 @@ public final class Uninterrupted {
    * Waits until the work has ended. An interruption is not lost: the thread's flag is set again
    * when this returns.
    */
-  public static <E extends Exception> void await(Wait<E> wait) throws E {
+  public static <E extends Exception> void await(BlockingCall<E> wait) throws E {
     boolean interrupted = false;
     try {
       while (true) {

@@ -30,7 +30,7 @@ final class AppendGate {
 
   /** Hands a request to the engine. */
   @FunctionalInterface
-  interface Append {
+  interface EngineAppend {
     CompletableFuture<AppendEntriesReplyProto> begin() throws IOException;
   }
 
@@ -39,7 +39,7 @@ final class AppendGate {
    *
    * @throws IOException if the request was not appended, or if the replica was closed
    */
-  AppendEntriesReplyProto pass(Append append) throws IOException {
+  AppendEntriesReplyProto pass(EngineAppend append) throws IOException {
     CompletableFuture<AppendEntriesReplyProto> reply = new CompletableFuture<>();
     enter(reply);
     try {

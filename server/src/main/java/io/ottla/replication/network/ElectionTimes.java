@@ -32,31 +32,31 @@ public final class ElectionTimes {
   private static final int MOST_STRETCH = 8;
 
   private final RaftBrokerConfig config;
-  private final Range usual;
-  private final Range usualFirst;
-  private Range now;
-  private Range first;
+  private final TimeoutRange usual;
+  private final TimeoutRange usualFirst;
+  private TimeoutRange now;
+  private TimeoutRange first;
   private volatile int mostStretch = 1;
 
   /** The shortest and the longest time-out. */
-  record Range(long minMs, long maxMs) {
-    static Range of(Duration min, Duration max) {
-      return new Range(min.toMillis(), max.toMillis());
+  record TimeoutRange(long minMs, long maxMs) {
+    static TimeoutRange of(Duration min, Duration max) {
+      return new TimeoutRange(min.toMillis(), max.toMillis());
     }
 
     /** Returns the range that follows another one, if this is the usual one. */
-    Range after(Range before, long neededMs) {
+    TimeoutRange after(TimeoutRange before, long neededMs) {
       long extraMs = Math.max(0, neededMs - minMs);
-      return new Range(minMs + extraMs, Math.max(maxMs + 2 * extraMs, before.minMs()));
+      return new TimeoutRange(minMs + extraMs, Math.max(maxMs + 2 * extraMs, before.minMs()));
     }
   }
 
   public ElectionTimes(RaftBrokerConfig config) {
     ReplicationSettings settings = config.settings();
     this.config = config;
-    this.usual = Range.of(settings.electionTimeoutMin(), settings.electionTimeoutMax());
+    this.usual = TimeoutRange.of(settings.electionTimeoutMin(), settings.electionTimeoutMax());
     this.usualFirst =
-        Range.of(settings.firstElectionTimeoutMin(), settings.firstElectionTimeoutMax());
+        TimeoutRange.of(settings.firstElectionTimeoutMin(), settings.firstElectionTimeoutMax());
     this.now = usual;
     this.first = usualFirst;
   }
@@ -70,7 +70,7 @@ public final class ElectionTimes {
   public void adjust(List<RaftServer.Division> replicas) {
     long answerMs = config.network().answerTime().toMillis();
     long neededMs = Math.min(ANSWERS * answerMs, MOST_STRETCH * usual.minMs());
-    Range next = usual.after(now, neededMs);
+    TimeoutRange next = usual.after(now, neededMs);
     if (next.minMs() > usual.minMs() && now.minMs() == usual.minMs()) {
       LOG.warn(
           "machines answer slowly, so elections wait longer: cluster={} broker={} answerMs={}",

@@ -87,14 +87,14 @@ final class StopAndWaitAppender extends EntryAppender {
     this.backlog = new Backlog(this);
   }
 
-  /** The request in flight: an {@link Attempt}, or {@link #BUILDING} before there is one. */
+  /** The request in flight: an {@link AppendAttempt}, or {@link #BUILDING} before there is one. */
   private interface Sending {}
 
   /** Marks that a thread is building the next request. */
   private static final Sending BUILDING = new Sending() {};
 
   /** One request. It is settled exactly once, by its reply or because the follower is gone. */
-  private static final class Attempt implements Sending {
+  private static final class AppendAttempt implements Sending {
     final ReplicaLink link;
     final AppendEntriesRequestProto request;
 
@@ -105,7 +105,7 @@ final class StopAndWaitAppender extends EntryAppender {
     final long sentNanos = System.nanoTime();
     final AtomicBoolean settled = new AtomicBoolean();
 
-    Attempt(ReplicaLink link, AppendEntriesRequestProto request, long forcedBefore) {
+    AppendAttempt(ReplicaLink link, AppendEntriesRequestProto request, long forcedBefore) {
       this.link = link;
       this.request = request;
       this.forcedBefore = forcedBefore;
@@ -171,7 +171,7 @@ final class StopAndWaitAppender extends EntryAppender {
    * stalled for good. A follower on another machine must answer heartbeats to count.
    */
   private void lookAfterWhatIsInFlight() {
-    if (!(inFlight.get() instanceof Attempt attempt)) {
+    if (!(inFlight.get() instanceof AppendAttempt attempt)) {
       return;
     }
     if (!isReachable(attempt)) {
@@ -183,7 +183,7 @@ final class StopAndWaitAppender extends EntryAppender {
     }
   }
 
-  private boolean isReachable(Attempt attempt) {
+  private boolean isReachable(AppendAttempt attempt) {
     return own.isConnected() && attempt.link.isOpen();
   }
 
@@ -192,10 +192,10 @@ final class StopAndWaitAppender extends EntryAppender {
         && shouldSendAppendEntries()
         && System.nanoTime() - retryAtNanos >= 0
         && inFlight.compareAndSet(null, BUILDING)) {
-      Attempt attempt;
+      AppendAttempt attempt;
       try {
         attempt =
-            new Attempt(
+            new AppendAttempt(
                 link(), newAppendEntriesRequest(CallId.getAndIncrement(), false), forcedThere);
       } catch (Throwable e) {
         retryAtNanos = System.nanoTime() + RETRY_NANOS;
@@ -219,7 +219,7 @@ final class StopAndWaitAppender extends EntryAppender {
     return now;
   }
 
-  private void send(Attempt attempt) {
+  private void send(AppendAttempt attempt) {
     heartbeatWanted = false;
     follower.updateLastRpcSendTime(attempt.request.getEntriesCount() == 0);
     notices.toldAnyway(attempt.request.getLeaderCommit());
@@ -232,7 +232,7 @@ final class StopAndWaitAppender extends EntryAppender {
 
   /** Settles a request by its reply, or by the failure in place of one. */
   private void settle(
-      Attempt attempt, @Nullable AppendEntriesReplyProto reply, @Nullable Throwable failure) {
+      AppendAttempt attempt, @Nullable AppendEntriesReplyProto reply, @Nullable Throwable failure) {
     if (!attempt.settled.compareAndSet(false, true)) {
       return;
     }
@@ -268,7 +268,7 @@ final class StopAndWaitAppender extends EntryAppender {
    * Returns whether the leader's term is over. Ratis refuses to count a reply to a leader that a
    * later term has already replaced.
    */
-  private boolean isReignOver(Attempt attempt) {
+  private boolean isReignOver(AppendAttempt attempt) {
     return !isRunning() || division.getInfo().getCurrentTerm() > attempt.request.getLeaderTerm();
   }
 
@@ -276,7 +276,7 @@ final class StopAndWaitAppender extends EntryAppender {
    * Handles a reply. Returns whether the follower accepted the request, so that the next one may
    * follow at once.
    */
-  private boolean handle(Attempt attempt, AppendEntriesReplyProto reply) {
+  private boolean handle(AppendAttempt attempt, AppendEntriesReplyProto reply) {
     follower.updateLastRpcResponseTime();
     follower.updateLastRespondedAppendEntriesSendTime(attempt.sentAt);
     follower.updateCommitIndex(reply.getFollowerCommit());
@@ -323,7 +323,7 @@ final class StopAndWaitAppender extends EntryAppender {
    * entry, but not that this entry is forced there. So it counts only up to the commit index. This
    * cannot commit anything, but it shows when a follower of an idle group has all entries.
    */
-  private void advance(Attempt attempt, AppendEntriesReplyProto reply) {
+  private void advance(AppendAttempt attempt, AppendEntriesReplyProto reply) {
     AppendEntriesRequestProto request = attempt.request;
     long next = reply.getNextIndex();
     long match = next - 1;
@@ -369,7 +369,7 @@ final class StopAndWaitAppender extends EntryAppender {
    * no entry is cut off, so the follower has lost what it acked. It must not vote like that. It is
    * never just given the entries again, because nobody knows what else it has lost.
    */
-  private void rebuildLost(Attempt attempt, AppendEntriesReplyProto reply) {
+  private void rebuildLost(AppendAttempt attempt, AppendEntriesReplyProto reply) {
     LOG.warn(
         "follower has lost what it acked, it is rebuilt: follower={} acked={} needs={}",
         follower.getName(),
@@ -383,7 +383,7 @@ final class StopAndWaitAppender extends EntryAppender {
    * Returns the next index to send, by the rule of Ratis' own appender. The index lies behind the
    * entries that match, and the same first entry is never sent again.
    */
-  private long nextAfterInconsistency(Attempt attempt, AppendEntriesReplyProto reply) {
+  private long nextAfterInconsistency(AppendAttempt attempt, AppendEntriesReplyProto reply) {
     long first =
         attempt.request.getEntriesCount() > 0
             ? attempt.request.getEntries(0).getIndex()

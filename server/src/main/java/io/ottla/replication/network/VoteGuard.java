@@ -41,12 +41,12 @@ public final class VoteGuard {
 
   private final Set<Integer> starting = new HashSet<>();
   private final Set<Integer> published = new HashSet<>();
-  private final Map<Integer, Group> groups = new HashMap<>();
+  private final Map<Integer, GuardedGroup> groups = new HashMap<>();
   private final Map<String, Long> loggedAtNanos = new HashMap<>();
   private boolean ended;
 
   /** The knowledge about one group. Guarded by the guard's monitor. */
-  private static final class Group {
+  private static final class GuardedGroup {
     final Map<Integer, TermIndex> ends = new HashMap<>();
     final Map<Integer, TermIndex> judged = new HashMap<>();
     final Set<Integer> present = new HashSet<>();
@@ -59,8 +59,8 @@ public final class VoteGuard {
     }
   }
 
-  private Group group(int number) {
-    return groups.computeIfAbsent(number, _ -> new Group());
+  private GuardedGroup group(int number) {
+    return groups.computeIfAbsent(number, _ -> new GuardedGroup());
   }
 
   /** Announces that these brokers are being started. No vote counts until they are judged. */
@@ -80,7 +80,7 @@ public final class VoteGuard {
       int broker, Collection<GroupSpec> specs, Map<UUID, GroupNote> notes) {
     for (GroupSpec spec : specs) {
       GroupNote note = notes.getOrDefault(spec.id(), GroupNote.NOTHING);
-      Group group = group(spec.number());
+      GuardedGroup group = group(spec.number());
       group.learn(broker, note.end());
       note.members().forEach(group::learn);
       group.committed = GroupNote.later(group.committed, note.committed());
@@ -123,7 +123,7 @@ public final class VoteGuard {
    * soon.
    */
   public synchronized void judged(int broker, int group, TermIndex end, boolean unsure) {
-    Group found = group(group);
+    GuardedGroup found = group(group);
     found.judged.put(broker, end);
     found.present.add(broker);
     found.learn(broker, end);
@@ -137,7 +137,7 @@ public final class VoteGuard {
 
   /** Called when a replica has lost something. The replica takes no part until it is rebuilt. */
   public synchronized void lost(int broker, int group) {
-    Group found = group(group);
+    GuardedGroup found = group(group);
     found.judged.remove(broker);
     found.unsure.remove(broker);
     found.present.add(broker);
@@ -151,7 +151,7 @@ public final class VoteGuard {
 
   /** Called when a broker is gone. */
   synchronized void left(int broker) {
-    for (Group group : groups.values()) {
+    for (GuardedGroup group : groups.values()) {
       group.judged.remove(broker);
       group.present.remove(broker);
     }
@@ -175,7 +175,7 @@ public final class VoteGuard {
   /** Learns what a member has forced, and what it knows to be committed. */
   public synchronized void learn(
       int group, int member, TermIndex end, TermIndex committed, long term) {
-    Group found = group(group);
+    GuardedGroup found = group(group);
     found.learn(member, end);
     found.committed = GroupNote.later(found.committed, committed);
     found.term = Math.max(found.term, term);
@@ -203,7 +203,7 @@ public final class VoteGuard {
 
   /** Returns a broker's own note, completed with what is known of all members. */
   public synchronized GroupNote complete(int group, GroupNote own) {
-    Group found = group(group);
+    GuardedGroup found = group(group);
     return new GroupNote(own.end(), found.committed, own.term(), own.voteSum(), found.ends);
   }
 
@@ -247,7 +247,7 @@ public final class VoteGuard {
     if (ended) {
       return Optional.of("the cluster ends");
     }
-    Group group = group(spec.number());
+    GuardedGroup group = group(spec.number());
     ends.forEach(group::learn);
     Map<Integer, TermIndex> others = new HashMap<>(ends);
     others.remove(candidate);

@@ -40,7 +40,7 @@ final class BoundedSource implements ReplicaSource {
   private @Nullable Future<?> hanging;
 
   /** Finds the source. May block. */
-  interface Opening {
+  interface SourceOpener {
     Optional<ReplicaSource> open() throws IOException;
   }
 
@@ -75,7 +75,7 @@ final class BoundedSource implements ReplicaSource {
    * @throws SourceHangsException if the answer takes too long; this object is then closed, as on
    *     every failure
    */
-  boolean open(Opening opening) throws IOException {
+  boolean open(SourceOpener opening) throws IOException {
     try {
       opened =
           await(

@@ -54,13 +54,13 @@ public final class ReplicaRebuilds {
   private static final long COMPLAIN_EVERY_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   private final RaftBrokerConfig config;
-  private final Home home;
+  private final ReplicaOwner home;
   private final RebuildThreads threads = new RebuildThreads();
   private final AtomicLong begun = new AtomicLong();
   private final AtomicInteger underWay = new AtomicInteger();
 
   /** The broker that owns the replicas. */
-  public interface Home {
+  public interface ReplicaOwner {
     /** Takes a replica out of the server. */
     Unhosted unhost(GroupSpec spec) throws IOException;
 
@@ -95,7 +95,7 @@ public final class ReplicaRebuilds {
    */
   public record Unhosted(List<Path> owned, TermIndex journalEnd, boolean lost) {}
 
-  public ReplicaRebuilds(RaftBrokerConfig config, Home home) {
+  public ReplicaRebuilds(RaftBrokerConfig config, ReplicaOwner home) {
     this.config = config;
     this.home = home;
   }
@@ -164,7 +164,7 @@ public final class ReplicaRebuilds {
     begun.incrementAndGet();
     underWay.incrementAndGet();
     try {
-      new Run(spec, cause).untilDone();
+      new RunningRebuild(spec, cause).untilDone();
     } catch (Throwable e) {
       home.fail("rebuild of group " + spec.number() + " failed", e);
       if (e instanceof Error error) {
@@ -176,7 +176,7 @@ public final class ReplicaRebuilds {
   }
 
   /** The rebuild of one replica. Used by its own thread only. */
-  private final class Run {
+  private final class RunningRebuild {
     private final GroupSpec spec;
     private final Cause cause;
     private final ReplicaRebuild rebuild;
@@ -197,7 +197,7 @@ public final class ReplicaRebuilds {
 
     private long complainedNanos = startedNanos + COMPLAIN_AFTER_NANOS - COMPLAIN_EVERY_NANOS;
 
-    Run(GroupSpec spec, Cause cause) throws IOException {
+    RunningRebuild(GroupSpec spec, Cause cause) throws IOException {
       this.spec = spec;
       this.cause = cause;
       this.rebuild =

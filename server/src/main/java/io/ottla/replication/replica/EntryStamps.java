@@ -10,18 +10,18 @@ import java.util.concurrent.atomic.AtomicReference;
 final class EntryStamps {
   private static final SecureRandom RANDOM = new SecureRandom();
 
-  private final AtomicReference<Stamp> newest = new AtomicReference<>(new Stamp(-1, 0));
+  private final AtomicReference<TermStamp> newest = new AtomicReference<>(new TermStamp(-1, 0));
 
-  private record Stamp(long term, long value) {}
+  private record TermStamp(long term, long value) {}
 
   /**
    * Returns the stamp of a term, or of a newer term if there is one. A round of an older term gets
    * no index, so its stamp does not matter.
    */
   long of(long term) {
-    Stamp now = newest.get();
+    TermStamp now = newest.get();
     if (now.term() < term) {
-      Stamp fresh = new Stamp(term, RANDOM.nextLong());
+      TermStamp fresh = new TermStamp(term, RANDOM.nextLong());
       now = newest.updateAndGet(old -> old.term() >= term ? old : fresh);
     }
     return now.value();

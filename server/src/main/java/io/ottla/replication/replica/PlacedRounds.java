@@ -12,12 +12,12 @@ import org.jspecify.annotations.Nullable;
  * leader still gets its outcome. Thread-safe.
  */
 public final class PlacedRounds {
-  private final ConcurrentNavigableMap<Place, Round> rounds = new ConcurrentSkipListMap<>();
+  private final ConcurrentNavigableMap<JournalPlace, Round> rounds = new ConcurrentSkipListMap<>();
 
   /** The place of an entry. No two entries have both the same term and the same index. */
-  private record Place(long term, long index) implements Comparable<Place> {
+  private record JournalPlace(long term, long index) implements Comparable<JournalPlace> {
     @Override
-    public int compareTo(Place other) {
+    public int compareTo(JournalPlace other) {
       int byTerm = Long.compare(term, other.term);
       return byTerm != 0 ? byTerm : Long.compare(index, other.index);
     }
@@ -25,7 +25,7 @@ public final class PlacedRounds {
 
   /** Remembers a round until it has an outcome. Called under the journal's lock. */
   void add(long index, Round round) {
-    Place place = new Place(round.term(), index);
+    JournalPlace place = new JournalPlace(round.term(), index);
     Round before = rounds.put(place, round);
     if (before != null) {
       // One leader gives an index twice only if the first entry did not get into its journal.
@@ -44,12 +44,12 @@ public final class PlacedRounds {
     if (rounds.isEmpty()) {
       return;
     }
-    Round round = rounds.get(new Place(term, index));
+    Round round = rounds.get(new JournalPlace(term, index));
     if (round != null && result != null) {
       round.told(new RoundOutcome.Applied(index, result));
     }
     rounds
-        .headMap(new Place(term, 0))
+        .headMap(new JournalPlace(term, 0))
         .forEach(
             (place, older) -> {
               if (place.index() >= index) {
@@ -58,7 +58,7 @@ public final class PlacedRounds {
             });
   }
 
-  private static RoundOutcome superseded(Place place) {
+  private static RoundOutcome superseded(JournalPlace place) {
     return new RoundOutcome.NotAppended("a later leader has not got it: index " + place.index());
   }
 

@@ -193,7 +193,7 @@ public final class GroupSalvage {
    */
   public SalvageSwap prepare(int from, Map<Integer, List<Path>> owned) throws IOException {
     StoppedReplica chosen = replicas.get(from);
-    List<SalvageSwap.Member> members = new ArrayList<>();
+    List<SalvageSwap.MemberSwap> members = new ArrayList<>();
     for (int member : spec.memberBrokerIds()) {
       SalvageCopy copy = new SalvageCopy(disk, spec, directories.get(member));
       List<Path> arriving =
@@ -201,7 +201,7 @@ public final class GroupSalvage {
               ? copy.make(chosen, newestTerm + 1, Optional.empty())
               : copy.make(chosen, newestTerm + 1, Optional.of(directories.get(from)));
       members.add(
-          SalvageSwap.Member.of(
+          SalvageSwap.MemberSwap.of(
               member, arriving, copy.leaving(member == from ? List.of() : owned.get(member))));
     }
     return new SalvageSwap(

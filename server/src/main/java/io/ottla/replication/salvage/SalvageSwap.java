@@ -26,7 +26,7 @@ import org.apache.ratis.server.protocol.TermIndex;
  * @param endTerm the term of the last entry that all members then have
  * @param endIndex the index of that entry
  */
-public record SalvageSwap(long term, long endTerm, long endIndex, List<Member> members) {
+public record SalvageSwap(long term, long endTerm, long endIndex, List<MemberSwap> members) {
   public SalvageSwap {
     members = List.copyOf(members);
   }
@@ -38,14 +38,14 @@ public record SalvageSwap(long term, long endTerm, long endIndex, List<Member> m
    * @param arriving the paths that the copy puts in place
    * @param leaving the paths that are set aside, if they exist
    */
-  public record Member(int broker, List<String> arriving, List<String> leaving) {
-    public Member {
+  public record MemberSwap(int broker, List<String> arriving, List<String> leaving) {
+    public MemberSwap {
       arriving = List.copyOf(arriving);
       leaving = List.copyOf(leaving);
     }
 
-    static Member of(int broker, List<Path> arriving, List<Path> leaving) {
-      return new Member(
+    static MemberSwap of(int broker, List<Path> arriving, List<Path> leaving) {
+      return new MemberSwap(
           broker,
           arriving.stream().map(Path::toString).toList(),
           leaving.stream().map(Path::toString).toList());
@@ -61,20 +61,20 @@ public record SalvageSwap(long term, long endTerm, long endIndex, List<Member> m
   public void run(
       Disk disk, GroupSpec spec, Map<Integer, Path> directories, Map<Integer, Path> aside)
       throws IOException {
-    for (Member member : members) {
+    for (MemberSwap member : members) {
       swap(disk, spec, member, directories.get(member.broker()), aside.get(member.broker()));
     }
-    for (Member member : members) {
+    for (MemberSwap member : members) {
       note(disk, spec, directories.get(member.broker()), member.broker());
     }
-    for (Member member : members) {
+    for (MemberSwap member : members) {
       Path broker = directories.get(member.broker());
       disk.deleteTree(SalvageCopy.side(broker, spec).getParent());
       disk.forceDirectory(broker);
     }
   }
 
-  private static void swap(Disk disk, GroupSpec spec, Member member, Path broker, Path aside)
+  private static void swap(Disk disk, GroupSpec spec, MemberSwap member, Path broker, Path aside)
       throws IOException {
     Path side = SalvageCopy.side(broker, spec);
     Set<String> names = new LinkedHashSet<>(member.leaving());
@@ -110,7 +110,7 @@ public record SalvageSwap(long term, long endTerm, long endIndex, List<Member> m
   private void note(Disk disk, GroupSpec spec, Path broker, int id) throws IOException {
     TermIndex end = endIndex < 0 ? TermIndex.INITIAL_VALUE : TermIndex.valueOf(endTerm, endIndex);
     Map<Integer, TermIndex> ends = new HashMap<>();
-    for (Member each : members) {
+    for (MemberSwap each : members) {
       ends.put(each.broker(), end);
     }
     VoteFile.Read vote =

@@ -14,11 +14,11 @@ import picocli.CommandLine.ParseResult;
  */
 public final class Configuration {
   /** A value with its origin, and the beginning of messages about it. */
-  private record Value(Object object, String origin, String subject) {}
+  private record ConfiguredValue(Object object, String origin, String subject) {}
 
   private static final int MOST_SHOWN = 100;
 
-  private final Map<Setting<?>, Value> values = new HashMap<>();
+  private final Map<Setting<?>, ConfiguredValue> values = new HashMap<>();
 
   private Configuration() {}
 
@@ -35,7 +35,7 @@ public final class Configuration {
     for (Setting<?> setting : Settings.all()) {
       setting
           .defaultText()
-          .map(text -> Given.outsideOfFiles("default", List.of(text)))
+          .map(text -> GivenValue.outsideOfFiles("default", List.of(text)))
           .ifPresent(given -> configuration.put(setting, given, mistakes));
     }
     Optional<Path> file = SettingFlags.file(flags, environment);
@@ -58,14 +58,14 @@ public final class Configuration {
     return read(SettingFlags.parse(flags), Map.of());
   }
 
-  private void putAll(Map<Setting<?>, Given> given, List<String> mistakes) {
+  private void putAll(Map<Setting<?>, GivenValue> given, List<String> mistakes) {
     given.forEach((setting, value) -> put(setting, value, mistakes));
   }
 
-  private void put(Setting<?> setting, Given given, List<String> mistakes) {
+  private void put(Setting<?> setting, GivenValue given, List<String> mistakes) {
     try {
       Object object = setting.type().read(given.texts(), given.directory());
-      values.put(setting, new Value(object, given.origin(), given.subject()));
+      values.put(setting, new ConfiguredValue(object, given.origin(), given.subject()));
     } catch (IllegalArgumentException e) {
       mistakes.add(
           "%s must be %s, not \"%s\""
@@ -94,7 +94,7 @@ public final class Configuration {
 
   /** Returns the origin of a value, such as a file with a line; empty if there is no value. */
   Optional<String> origin(Setting<?> setting) {
-    return Optional.ofNullable(values.get(setting)).map(Value::origin);
+    return Optional.ofNullable(values.get(setting)).map(ConfiguredValue::origin);
   }
 
   /**
@@ -108,7 +108,7 @@ public final class Configuration {
 
   /** Returns the sentence of a {@link #refusal}. */
   String mistake(Setting<?> setting, String reason) {
-    Value value = values.get(setting);
+    ConfiguredValue value = values.get(setting);
     return (value == null ? setting.key() : value.subject()) + " " + reason;
   }
 

@@ -21,7 +21,7 @@ import java.util.TreeSet;
 final class ConfigurationFile {
   private final Path file;
   private final List<String> mistakes;
-  private final Map<Setting<?>, Given> found = new LinkedHashMap<>();
+  private final Map<Setting<?>, GivenValue> found = new LinkedHashMap<>();
 
   /** The line of each key and section so far. */
   private final Map<String, Integer> lines = new HashMap<>();
@@ -42,7 +42,7 @@ final class ConfigurationFile {
   }
 
   /** Returns the settings in a file. Adds a mistake for everything in it that is not one. */
-  static Map<Setting<?>, Given> read(Path file, List<String> mistakes) {
+  static Map<Setting<?>, GivenValue> read(Path file, List<String> mistakes) {
     ConfigurationFile reading = new ConfigurationFile(file, mistakes);
     try {
       switch (YamlNode.read(Files.readString(file))) {
@@ -82,7 +82,7 @@ final class ConfigurationFile {
 
   /** Reads a section whose keys begin with {@code prefix}. */
   private void readSection(String prefix, YamlNode.Mapping section) {
-    for (YamlNode.Entry entry : section.entries()) {
+    for (YamlNode.YamlField entry : section.entries()) {
       String key = prefix + entry.name();
       Optional<Setting<?>> setting = Settings.find(key);
       if (!isFirst(key, entry.line())) {
@@ -102,7 +102,7 @@ final class ConfigurationFile {
     }
   }
 
-  private void readValue(Setting<?> setting, YamlNode.Entry entry) {
+  private void readValue(Setting<?> setting, YamlNode.YamlField entry) {
     if (entry.value() instanceof YamlNode.Mapping mapping) {
       mapping.entries().forEach(each -> isFirst(setting.key() + "." + each.name(), each.line()));
     }
@@ -111,7 +111,7 @@ final class ConfigurationFile {
     List<String> texts = new ArrayList<>();
     if (addTexts(setting.type().shape(), entry.value(), texts)) {
       Path directory = file.toAbsolutePath().resolveSibling("");
-      found.put(setting, new Given(place, subject, texts, directory));
+      found.put(setting, new GivenValue(place, subject, texts, directory));
     } else {
       mistakes.add(subject + " must be " + setting.type().form());
     }
@@ -130,7 +130,7 @@ final class ConfigurationFile {
   }
 
   /** Adds the text of a name. A list stands for its texts with spaces between them. */
-  private static boolean addNamedText(YamlNode.Entry entry, List<String> texts) {
+  private static boolean addNamedText(YamlNode.YamlField entry, List<String> texts) {
     List<String> parts = new ArrayList<>();
     return addTexts(Shape.LIST, entry.value(), parts)
         && texts.add(entry.name() + "=" + String.join(" ", parts));

@@ -103,16 +103,17 @@ public final class SettingFlags {
   }
 
   /** Returns the settings that flags set. */
-  static Map<Setting<?>, Given> read(ParseResult flags) {
-    Map<Setting<?>, Given> found = new LinkedHashMap<>();
+  static Map<Setting<?>, GivenValue> read(ParseResult flags) {
+    Map<Setting<?>, GivenValue> found = new LinkedHashMap<>();
     texts(flags, DISK_RESERVE_MIB)
         .map(texts -> List.of(texts.getFirst() + "MiB"))
         .ifPresent(
             texts ->
-                found.put(Settings.DISK_RESERVE, Given.outsideOfFiles(DISK_RESERVE_MIB, texts)));
+                found.put(
+                    Settings.DISK_RESERVE, GivenValue.outsideOfFiles(DISK_RESERVE_MIB, texts)));
     for (Setting<?> setting : Settings.all()) {
       texts(flags, setting.flag())
-          .ifPresent(texts -> found.put(setting, Given.outsideOfFiles(setting.flag(), texts)));
+          .ifPresent(texts -> found.put(setting, GivenValue.outsideOfFiles(setting.flag(), texts)));
     }
     return found;
   }

@@ -36,10 +36,10 @@ final class SettingVariables {
   private SettingVariables() {}
 
   /** Returns the settings that variables set. Adds a mistake for each unknown variable. */
-  static Map<Setting<?>, Given> read(Map<String, String> environment, List<String> mistakes) {
+  static Map<Setting<?>, GivenValue> read(Map<String, String> environment, List<String> mistakes) {
     Map<String, Setting<?>> settings = new LinkedHashMap<>();
     Settings.all().forEach(setting -> settings.put(setting.variable(), setting));
-    Map<Setting<?>, Given> found = new LinkedHashMap<>();
+    Map<Setting<?>, GivenValue> found = new LinkedHashMap<>();
     new TreeMap<>(environment)
         .forEach(
             (name, value) -> {
@@ -56,7 +56,7 @@ final class SettingVariables {
                         + " is not a variable of Ottla"
                         + SimilarName.hint(name, settings.keySet()));
               } else {
-                found.put(setting, Given.outsideOfFiles(name, texts(setting, value)));
+                found.put(setting, GivenValue.outsideOfFiles(name, texts(setting, value)));
               }
             });
     return found;

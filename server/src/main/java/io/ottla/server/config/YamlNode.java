@@ -28,10 +28,10 @@ sealed interface YamlNode {
   record Sequence(int line, List<YamlNode> items) implements YamlNode {}
 
   /** A list of names with their values. A name may stand in it twice. */
-  record Mapping(int line, List<Entry> entries) implements YamlNode {}
+  record Mapping(int line, List<YamlField> entries) implements YamlNode {}
 
   /** A name with its value. */
-  record Entry(int line, String name, YamlNode value) {}
+  record YamlField(int line, String name, YamlNode value) {}
 
   /** Signals a text that is not one YAML document. */
   final class InvalidYamlException extends Exception {
@@ -70,12 +70,12 @@ sealed interface YamlNode {
     }
     return switch (parser.currentToken()) {
       case START_OBJECT -> {
-        List<Entry> entries = new ArrayList<>();
+        List<YamlField> entries = new ArrayList<>();
         while (parser.nextToken() != JsonToken.END_OBJECT) {
           int lineOfName = line(parser);
           String name = parser.currentName();
           parser.nextToken();
-          entries.add(new Entry(lineOfName, name, read(parser)));
+          entries.add(new YamlField(lineOfName, name, read(parser)));
         }
         yield new Mapping(line, entries);
       }

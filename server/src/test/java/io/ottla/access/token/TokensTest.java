@@ -159,9 +159,9 @@ class TokensTest {
   void namesAreUniqueAndWellFormed() throws Exception {
     create("web");
 
-    assertThatThrownBy(() -> create("web")).isInstanceOf(RefusedException.class);
+    assertThatThrownBy(() -> create("web")).isInstanceOf(TokenRefusedException.class);
     assertThatThrownBy(() -> create("a b")).isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> tokens.revoke("other")).isInstanceOf(RefusedException.class);
+    assertThatThrownBy(() -> tokens.revoke("other")).isInstanceOf(TokenRefusedException.class);
     assertThat(tokens.list()).hasSize(1);
   }
 

@@ -16,8 +16,8 @@ import io.ottla.broker.membership.GroupOffsets;
 import io.ottla.broker.produce.ProduceRequest;
 import io.ottla.broker.produce.ProducerSequence;
 import io.ottla.broker.store.DataCommand;
-import io.ottla.groups.classic.ClassicRequest.Caller;
-import io.ottla.groups.classic.ClassicRequest.NamedPartition;
+import io.ottla.groups.classic.ClassicRequest.CommittedPartition;
+import io.ottla.groups.classic.ClassicRequest.RequestingMember;
 import io.ottla.metadata.CleanupPolicy;
 import io.ottla.metadata.TimestampType;
 import io.ottla.metadata.Topic;
@@ -159,9 +159,9 @@ class BackupTest {
       trim(scene, "t", 7);
       trim(scene, "empty", 20);
       scene.commit("c1", "g", "t", 0, 20);
-      var earliest = new GroupOffsets.Commit(new NamedPartition("empty", 0), -2, -1, "");
-      var nobody = new Caller("", Optional.empty());
-      var negative = new GroupOffsets.CommitRequest("g", nobody, -1, List.of(earliest));
+      var earliest = new GroupOffsets.KafkaCommit(new CommittedPartition("empty", 0), -2, -1, "");
+      var nobody = new RequestingMember("", Optional.empty());
+      var negative = new GroupOffsets.KafkaCommitRequest("g", nobody, -1, List.of(earliest));
       value(scene.use.groupOffsets(Rights.ALL).commit(scene.cluster("c1"), negative));
       byte[] backup = scene.backup("c1");
 

@@ -6,12 +6,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.broker.consumer.ConsumerSettings;
 import io.ottla.broker.consumer.Consumers;
-import io.ottla.broker.consumer.DescribeGroups;
+import io.ottla.broker.consumer.DescribeConsumerGroups;
 import io.ottla.broker.consumer.GroupDescription;
-import io.ottla.broker.fetch.StartFrom;
 import io.ottla.broker.host.TestDeployment;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.time.TimeSource;
+import io.ottla.groups.state.StartFrom;
 import io.ottla.metadata.MetadataCommand;
 import io.ottla.metadata.MetadataResult;
 import java.io.IOException;
@@ -87,7 +87,7 @@ class ClockOfConsumersTest {
       value(
           new Consumers(deployment.deployment(), coordinators)
               .create(new Consumers.NewConsumer(Optional.empty(), Optional.of("g"), settings)));
-      var groups = new DescribeGroups(deployment.deployment(), coordinators);
+      var groups = new DescribeConsumerGroups(deployment.deployment(), coordinators);
       GroupDescription before = value(groups.one(Optional.empty(), "g"));
       assertThat(before.members().getFirst().active()).isTrue();
 

@@ -15,7 +15,6 @@ import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.coordinate.Consuming.Poll;
 import io.ottla.broker.fetch.FetchRequest;
 import io.ottla.broker.fetch.FetchResult;
-import io.ottla.broker.fetch.StartFrom;
 import io.ottla.broker.offset.CommitRequest;
 import io.ottla.broker.offset.CommitRequest.PartitionOffset;
 import io.ottla.broker.offset.CommitResult;
@@ -25,6 +24,7 @@ import io.ottla.broker.poll.PollRequest;
 import io.ottla.broker.poll.PollResult;
 import io.ottla.broker.read.ReadLimits;
 import io.ottla.broker.serve.ServingCluster;
+import io.ottla.groups.state.StartFrom;
 import io.ottla.metadata.Names;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -73,7 +73,7 @@ class ConsumeTest {
     assertThat(first.generation()).isEqualTo(1);
     assertThat(first.assignment())
         .containsExactly(
-            new PollResult.TopicPartition(topic, 0), new PollResult.TopicPartition(topic, 1));
+            new PollResult.NamedPartition(topic, 0), new PollResult.NamedPartition(topic, 1));
     assertThat(texts(first)).containsExactly("a", "b");
     assertThat(texts(second)).containsExactly("c");
     assertThat(texts(it.poll(Poll.as(first.consumerId())))).isEmpty();

@@ -155,7 +155,7 @@ class ConsumeThroughFaultsTest {
 
       assertThat(texts(result)).containsExactly("d");
       assertThat(result.skipped())
-          .containsExactly(new PollResult.Skipped(new PollResult.TopicPartition("t", 0), 1, 3));
+          .containsExactly(new PollResult.Skipped(new PollResult.NamedPartition("t", 0), 1, 3));
     }
   }
 

@@ -9,10 +9,9 @@ import io.ottla.broker.consumer.ConsumerMembership;
 import io.ottla.broker.consumer.ConsumerSettings;
 import io.ottla.broker.consumer.Consumers;
 import io.ottla.broker.consumer.DeleteGroup;
+import io.ottla.broker.consumer.DescribeConsumerGroups;
 import io.ottla.broker.consumer.DescribeConsumers;
-import io.ottla.broker.consumer.DescribeGroups;
 import io.ottla.broker.fetch.FetchEvents;
-import io.ottla.broker.fetch.StartFrom;
 import io.ottla.broker.host.TestDeployment;
 import io.ottla.broker.host.TestTime;
 import io.ottla.broker.offset.CommitOffsets;
@@ -32,6 +31,7 @@ import io.ottla.broker.read.ReadLimits;
 import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.broker.stream.StreamEvents;
 import io.ottla.broker.time.GuardedClock;
+import io.ottla.groups.state.StartFrom;
 import io.ottla.log.batch.StoredRecord;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -63,7 +63,7 @@ final class Consuming implements AutoCloseable {
   final Consumers deletes;
   final Consumers heartbeats;
   final SeekConsumer seeks;
-  final DescribeGroups groups;
+  final DescribeConsumerGroups groups;
   final DeleteGroup groupDeletes;
   private final TopicDirectory directory;
 
@@ -83,7 +83,7 @@ final class Consuming implements AutoCloseable {
     deletes = new Consumers(directory, coordinators);
     heartbeats = new Consumers(directory, coordinators);
     seeks = new SeekConsumer(directory, coordinators);
-    groups = new DescribeGroups(directory, coordinators);
+    groups = new DescribeConsumerGroups(directory, coordinators);
     groupDeletes = new DeleteGroup(directory, coordinators);
   }
 

@@ -16,7 +16,7 @@ import io.ottla.broker.fetch.FetchResult;
 import io.ottla.broker.poll.PollRequest;
 import io.ottla.broker.poll.PollResult;
 import io.ottla.broker.stream.EventStream;
-import io.ottla.broker.stream.EventStream.Part;
+import io.ottla.broker.stream.EventStream.StreamPart;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -48,7 +48,7 @@ class DeletedWhileReadTest {
         Optional.empty(), "t", 0, Optional.of(0L), Optional.empty(), Consuming.limits(10, maxWait));
   }
 
-  private static Answer<Part> next(EventStream stream) {
+  private static Answer<StreamPart> next(EventStream stream) {
     try {
       return stream.next(LONG);
     } catch (InterruptedException e) {
@@ -62,9 +62,10 @@ class DeletedWhileReadTest {
         value(it.streams.open(Consuming.request(Poll.subscribe("t"))));
     private final EventStream tail = value(it.streams.open(partition(Duration.ZERO)));
     private final long id = it.poll(Poll.subscribe("t")).consumerId();
-    private final CompletableFuture<Answer<Part>> streamed =
+    private final CompletableFuture<Answer<StreamPart>> streamed =
         Consuming.meanwhile(() -> next(stream));
-    private final CompletableFuture<Answer<Part>> tailed = Consuming.meanwhile(() -> next(tail));
+    private final CompletableFuture<Answer<StreamPart>> tailed =
+        Consuming.meanwhile(() -> next(tail));
     private final CompletableFuture<Answer<PollResult>> polled =
         Consuming.meanwhile(() -> it.tryPoll(Poll.as(id).within(10, LONG)));
     private final CompletableFuture<Answer<FetchResult>> fetched =

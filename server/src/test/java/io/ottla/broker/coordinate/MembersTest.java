@@ -13,18 +13,18 @@ import io.ottla.broker.consumer.ConsumerDescription;
 import io.ottla.broker.consumer.ConsumerMembership;
 import io.ottla.broker.consumer.ConsumerSettings;
 import io.ottla.broker.consumer.Consumers;
-import io.ottla.broker.consumer.DescribeGroups.Which;
+import io.ottla.broker.consumer.DescribeConsumerGroups.Which;
 import io.ottla.broker.consumer.GroupDescription;
 import io.ottla.broker.consumer.GroupDescription.OwnedPartition;
 import io.ottla.broker.consumer.GroupState;
 import io.ottla.broker.coordinate.Consuming.Poll;
-import io.ottla.broker.fetch.StartFrom;
 import io.ottla.broker.offset.CommitRequest.PartitionOffset;
 import io.ottla.broker.offset.SeekRequest;
 import io.ottla.broker.offset.SeekResult;
 import io.ottla.broker.serve.Permit;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.groups.GroupRequest;
+import io.ottla.groups.state.StartFrom;
 import io.ottla.metadata.MetadataCommand;
 import io.ottla.metadata.MetadataResult;
 import java.io.IOException;
@@ -157,7 +157,7 @@ class MembersTest {
     SeekResult result = value(seek(id, 0, 1));
 
     assertThat(refusal(waiting.get()).code()).isEqualTo(RefusalCode.POLL_SUPERSEDED);
-    assertThat(result.positions()).containsExactly(new SeekResult.Position(topic, 0, 1));
+    assertThat(result.positions()).containsExactly(new SeekResult.SoughtOffset(topic, 0, 1));
     assertThat(texts(it.poll(Poll.as(id)))).containsExactly("b", "c");
   }
 
@@ -176,8 +176,8 @@ class MembersTest {
 
     assertThat(latest.positions())
         .containsExactly(
-            new SeekResult.Position(topic, 0, 2), new SeekResult.Position(topic, 1, 1));
-    assertThat(earliest.positions()).extracting(SeekResult.Position::offset).containsOnly(0L);
+            new SeekResult.SoughtOffset(topic, 0, 2), new SeekResult.SoughtOffset(topic, 1, 1));
+    assertThat(earliest.positions()).extracting(SeekResult.SoughtOffset::offset).containsOnly(0L);
     assertThat(ever.positions()).isEqualTo(earliest.positions());
   }
 

@@ -10,11 +10,11 @@ import io.ottla.broker.consumer.ConsumerSettings;
 import io.ottla.broker.consumer.Consumers;
 import io.ottla.broker.coordinate.Consuming.Poll;
 import io.ottla.broker.coordinate.FaultyDirectory.Fault;
-import io.ottla.broker.fetch.StartFrom;
 import io.ottla.broker.host.TestDeployment;
-import io.ottla.broker.poll.Caller;
 import io.ottla.broker.poll.PollResult;
+import io.ottla.broker.poll.WaitingClient;
 import io.ottla.broker.stream.EventStream;
+import io.ottla.groups.state.StartFrom;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -108,7 +108,7 @@ class MovingCoordinatorTest {
   void aPollThatHasWaitedIsRefusedAndLosesNothing() {
     long id = it.poll(Poll.subscribe("t")).consumerId();
     Poll waiting = Poll.as(id).within(500, Duration.ofSeconds(20));
-    Caller whileItWaits =
+    WaitingClient whileItWaits =
         _ -> {
           it.publish("t", 0, "c");
           faulty.hideLeader(1);

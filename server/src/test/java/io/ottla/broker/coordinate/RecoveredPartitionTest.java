@@ -12,8 +12,8 @@ import io.ottla.broker.coordinate.Consuming.Poll;
 import io.ottla.broker.host.RecoverDeployment;
 import io.ottla.broker.host.TestDeployment;
 import io.ottla.broker.poll.PollResult;
+import io.ottla.broker.poll.PollResult.NamedPartition;
 import io.ottla.broker.poll.PollResult.Skipped;
-import io.ottla.broker.poll.PollResult.TopicPartition;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.disk.SystemDisk;
 import java.io.IOException;
@@ -35,7 +35,7 @@ class RecoveredPartitionTest {
   private static final int DAMAGED = 10;
   private static final int PARTITION = 0;
   private static final Skipped LOST =
-      new Skipped(new TopicPartition("t", PARTITION), EVENTS, DAMAGED);
+      new Skipped(new NamedPartition("t", PARTITION), EVENTS, DAMAGED);
 
   @TempDir Path data;
 

@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.RefusalCode;
-import io.ottla.broker.consumer.DescribeGroups.Which;
+import io.ottla.broker.consumer.DescribeConsumerGroups.Which;
 import io.ottla.broker.coordinate.Consuming.Poll;
 import io.ottla.broker.coordinate.FaultyDirectory.Fault;
 import io.ottla.broker.host.TestDeployment;

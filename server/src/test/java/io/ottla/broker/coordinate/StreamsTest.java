@@ -23,7 +23,7 @@ import io.ottla.broker.read.BatchReader;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.store.DataCommand;
 import io.ottla.broker.stream.EventStream;
-import io.ottla.broker.stream.EventStream.Part;
+import io.ottla.broker.stream.EventStream.StreamPart;
 import io.ottla.groups.GroupRequest;
 import io.ottla.groups.PollStanding;
 import java.io.IOException;
@@ -121,7 +121,7 @@ class StreamsTest {
         asked.paused());
   }
 
-  private static List<String> texts(Part part) {
+  private static List<String> texts(StreamPart part) {
     return part.records().stream()
         .flatMap(records -> records.records().stream())
         .map(Consuming::text)
@@ -271,7 +271,7 @@ class StreamsTest {
 
   private static List<String> readUntilEnd(EventStream stream) {
     List<String> texts = new ArrayList<>();
-    for (Part part = value(next(stream)); !part.isEmpty(); part = value(next(stream))) {
+    for (StreamPart part = value(next(stream)); !part.isEmpty(); part = value(next(stream))) {
       texts.addAll(texts(part));
     }
     return texts;
@@ -312,7 +312,7 @@ class StreamsTest {
     }
   }
 
-  private static Answer<Part> next(EventStream stream) {
+  private static Answer<StreamPart> next(EventStream stream) {
     try {
       return stream.next(LONG);
     } catch (InterruptedException e) {
@@ -359,7 +359,7 @@ class StreamsTest {
     it.publish(topic, 0, "a");
     try (EventStream stream = value(it.streams.open(partition(Optional.of(3L))))) {
       assertThat(value(stream.next(SOON)).beyondEnd())
-          .contains(new EventStream.BeyondEnd(new PollResult.TopicPartition(topic, 0), 3, 1));
+          .contains(new EventStream.BeyondEnd(new PollResult.NamedPartition(topic, 0), 3, 1));
       assertThat(value(stream.next(SOON)).beyondEnd()).isEmpty();
 
       it.publish(topic, 0, "b", "c", "d");
@@ -378,10 +378,10 @@ class StreamsTest {
       cluster.dataGroup(1).accumulator().submit(List.of(trim)).join();
 
       assertThat(refusal(next(partition)).code()).isEqualTo(RefusalCode.OFFSET_OUT_OF_RANGE);
-      Part part = value(next(stream));
+      StreamPart part = value(next(stream));
       assertThat(texts(part)).containsExactly("c");
       assertThat(part.skipped())
-          .containsExactly(new PollResult.Skipped(new PollResult.TopicPartition(topic, 0), 0, 2));
+          .containsExactly(new PollResult.Skipped(new PollResult.NamedPartition(topic, 0), 0, 2));
     }
   }
 
@@ -392,8 +392,8 @@ class StreamsTest {
         EventStream other = value(it.streams.open(request(Poll.subscribe(topic), true)))) {
       it.publish(topic, 0, "a", "b");
 
-      Part first = value(next(one));
-      Part second = value(next(other));
+      StreamPart first = value(next(one));
+      StreamPart second = value(next(other));
 
       assertThat(texts(first)).containsExactly("a", "b");
       assertThat(second.records().getFirst().runs().getFirst().batch())

@@ -7,13 +7,13 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.broker.consumer.DescribeGroups.Which;
+import io.ottla.broker.consumer.DescribeConsumerGroups.Which;
 import io.ottla.broker.consumer.GroupDescription;
 import io.ottla.broker.coordinate.Consuming.Poll;
 import io.ottla.broker.poll.PollRequest;
 import io.ottla.broker.poll.PollResult;
 import io.ottla.broker.stream.EventStream;
-import io.ottla.broker.stream.EventStream.Part;
+import io.ottla.broker.stream.EventStream.StreamPart;
 import io.ottla.broker.stream.StreamReader;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -121,7 +121,7 @@ class VanishedReadersTest {
   }
 
   private static boolean goOn(EventStream stream) throws InterruptedException {
-    Part part = value(stream.next(SOON));
+    StreamPart part = value(stream.next(SOON));
     return part.isEmpty();
   }
 
@@ -146,7 +146,7 @@ class VanishedReadersTest {
     long id;
     try (EventStream stream = value(it.streams.open(committingSoon(member)))) {
       id = stream.consumerId().orElseThrow();
-      Part part = value(stream.next(SOON));
+      StreamPart part = value(stream.next(SOON));
       cursor = new String(part.ids().after(0, 2), US_ASCII);
     }
     it.nowMs.addAndGet(4_000);

@@ -13,7 +13,7 @@ class ReadBuffersTest {
 
   @Test
   void keptBytesStayAndOthersAreReplaced() throws Exception {
-    try (ReadBuffers.Lease lease = buffers.lease()) {
+    try (ReadBuffers.BufferLease lease = buffers.lease()) {
       assertThat(lease.grow(100, 0)).isTrue();
       ByteBuffer kept = lease.take(100).put(0, (byte) 1);
       lease.keep();
@@ -32,13 +32,14 @@ class ReadBuffersTest {
   void aLeaseSaysHowMuchIsMissing() {
     assertThatThrownBy(() -> buffers.lease().take(77))
         .isInstanceOfSatisfying(
-            ReadTarget.FullException.class, full -> assertThat(full.wantedBytes()).isEqualTo(77));
+            ReadTarget.TargetFullException.class,
+            full -> assertThat(full.wantedBytes()).isEqualTo(77));
   }
 
   @Test
   void noMoreIsLentThanThereIs() throws Exception {
-    ReadBuffers.Lease large = buffers.lease();
-    ReadBuffers.Lease small = buffers.lease();
+    ReadBuffers.BufferLease large = buffers.lease();
+    ReadBuffers.BufferLease small = buffers.lease();
 
     assertThat(large.grow(4 << 20, 0)).isTrue();
     assertThat(large.take(4 << 20).capacity()).isEqualTo(4 << 20);

@@ -25,7 +25,7 @@ class BrokerStartTest {
   private static final Path DIRECTORY = Path.of("/data/c1/broker-1");
 
   /** Throws what it is told to. */
-  private static final class FixedContext implements Broker.Context {
+  private static final class FixedContext implements Broker.BrokerContext {
     private final Throwable inHome;
 
     FixedContext(Throwable inHome) {

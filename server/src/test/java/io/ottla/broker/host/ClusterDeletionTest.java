@@ -72,7 +72,7 @@ class ClusterDeletionTest {
       assertThat(deployment.deployment().all()).isEmpty();
       assertThat(new DescribeClusters(deployment.deployment()).notServed())
           .singleElement()
-          .satisfies(each -> assertThat(each.state()).isEqualTo(NotServed.State.DELETING));
+          .satisfies(each -> assertThat(each.state()).isEqualTo(NotServed.NotServedState.DELETING));
 
       disk.setTrouble((operation, path) -> {});
       value(delete.delete("c1"));

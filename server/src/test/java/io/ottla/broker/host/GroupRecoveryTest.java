@@ -14,7 +14,7 @@ import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.check.CheckCluster;
 import io.ottla.broker.check.ClusterCheck;
 import io.ottla.broker.identity.ClusterFiles;
-import io.ottla.broker.identity.ClusterFiles.Found;
+import io.ottla.broker.identity.ClusterFiles.ClusterCopies;
 import io.ottla.broker.layout.ClusterLayout;
 import io.ottla.disk.Disk;
 import io.ottla.disk.SystemDisk;
@@ -111,7 +111,8 @@ class GroupRecoveryTest {
   }
 
   private Path raftGroup(Path data, int broker, int group) throws IOException {
-    if (!(new ClusterFiles(disk, List.of(data)).read("c1") instanceof Found.Whole(var file))) {
+    if (!(new ClusterFiles(disk, List.of(data)).read("c1")
+        instanceof ClusterCopies.Whole(var file))) {
       throw new AssertionError("no cluster in " + data);
     }
     String id = ClusterLayout.groups(file.identity()).get(group).id().toString();

@@ -105,7 +105,7 @@ class BrokerHomesTest {
 
   private BrokerHomes reopened() throws IOException {
     var found = new ClusterFiles(disk, List.of(DATA)).read("c1");
-    BrokerHomes homes = homes(((ClusterFiles.Found.Whole) found).file());
+    BrokerHomes homes = homes(((ClusterFiles.ClusterCopies.Whole) found).file());
     homes.open();
     return homes;
   }
@@ -134,7 +134,8 @@ class BrokerHomesTest {
   void aBrokerThatWasDownForManyStartsIsItsOwn() throws IOException {
     created(3);
     for (int start = 0; start < 5; start++) {
-      var file = ((ClusterFiles.Found.Whole) new ClusterFiles(disk, List.of(DATA)).read("c1"));
+      var file =
+          ((ClusterFiles.ClusterCopies.Whole) new ClusterFiles(disk, List.of(DATA)).read("c1"));
       BrokerHomes homes = homes(file.file());
       assertThat(homes.prepare(1)).isTrue();
       assertThat(homes.prepare(3)).isTrue();
@@ -303,7 +304,7 @@ class BrokerHomesTest {
   }
 
   private HomeAdoption adoption() throws IOException {
-    var found = (ClusterFiles.Found.Whole) new ClusterFiles(disk, List.of(DATA)).read("c1");
+    var found = (ClusterFiles.ClusterCopies.Whole) new ClusterFiles(disk, List.of(DATA)).read("c1");
     return new HomeAdoption(
         new BrokerHomes.Storage(disk, clock, List.of(DATA)),
         found.file(),

@@ -1,7 +1,7 @@
 package io.ottla.broker.identity;
 
 import io.ottla.broker.identity.ClusterFile.Home;
-import io.ottla.broker.identity.NodeStarts.Mark;
+import io.ottla.broker.identity.NodeStarts.StartMark;
 import io.ottla.broker.time.ClockFile;
 import io.ottla.broker.time.ClockHistory;
 import io.ottla.broker.time.Gap;
@@ -33,11 +33,11 @@ class IdentityFormatsTest {
     add("broker.json", BrokerFile.of(cluster(), 1));
     NodeStarts starts =
         new NodeStarts(
-            List.of(new Mark(id(5), 2, id(6), 3)), List.of(new Mark(id(7), 4, id(8), 1)));
+            List.of(new StartMark(id(5), 2, id(6), 3)), List.of(new StartMark(id(7), 4, id(8), 1)));
     add(
         "node.json",
         new NodeFile(version, 6, id(5), id(1), List.of(id(5), id(7)), List.of(2), true, starts));
-    var member = new SalvageSwap.Member(2, List.of("checkpoints/1"), List.of("topics/liked-0"));
+    var member = new SalvageSwap.MemberSwap(2, List.of("checkpoints/1"), List.of("topics/liked-0"));
     add(
         "recovery.json",
         new RecoveryFile(version, 1, 3, "aside", new SalvageSwap(9, 7, 40, List.of(member))));
@@ -54,7 +54,7 @@ class IdentityFormatsTest {
     return new ClusterFile(
         SealedJson.VERSION,
         7,
-        ClusterFile.State.READY,
+        ClusterFile.ClusterStage.READY,
         new ClusterIdentity(id(2), 1, "c1", "logs/c1", 3, 168, id(3), brokers, 100),
         List.of(new Home(1, id(4), 8, false, "/data")),
         OptionalInt.of(9092),

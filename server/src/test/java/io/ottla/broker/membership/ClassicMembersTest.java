@@ -16,11 +16,10 @@ import io.ottla.broker.consumer.ConsumerSummary;
 import io.ottla.broker.consumer.Consumers;
 import io.ottla.broker.consumer.GroupDescription;
 import io.ottla.broker.coordinate.GroupCoordinators;
-import io.ottla.broker.fetch.StartFrom;
 import io.ottla.broker.host.TestDeployment;
-import io.ottla.broker.membership.GroupOffsets.Commit;
 import io.ottla.broker.membership.GroupOffsets.CommitOutcome;
-import io.ottla.broker.membership.GroupOffsets.CommitRequest;
+import io.ottla.broker.membership.GroupOffsets.KafkaCommit;
+import io.ottla.broker.membership.GroupOffsets.KafkaCommitRequest;
 import io.ottla.broker.poll.PollEvents;
 import io.ottla.broker.poll.PollRequest;
 import io.ottla.broker.poll.PollRequest.AutoCommit;
@@ -35,14 +34,15 @@ import io.ottla.groups.classic.ClassicReply.Ready;
 import io.ottla.groups.classic.ClassicReply.Refused;
 import io.ottla.groups.classic.ClassicReply.Synced;
 import io.ottla.groups.classic.ClassicRequest.Assignment;
-import io.ottla.groups.classic.ClassicRequest.Caller;
-import io.ottla.groups.classic.ClassicRequest.Client;
+import io.ottla.groups.classic.ClassicRequest.CommittedPartition;
 import io.ottla.groups.classic.ClassicRequest.Heartbeat;
 import io.ottla.groups.classic.ClassicRequest.Join;
+import io.ottla.groups.classic.ClassicRequest.JoiningClient;
 import io.ottla.groups.classic.ClassicRequest.Leave;
-import io.ottla.groups.classic.ClassicRequest.NamedPartition;
 import io.ottla.groups.classic.ClassicRequest.Protocol;
+import io.ottla.groups.classic.ClassicRequest.RequestingMember;
 import io.ottla.groups.classic.ClassicRequest.Sync;
+import io.ottla.groups.state.StartFrom;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -115,7 +115,7 @@ class ClassicMembersTest {
         .singleElement()
         .satisfies(
             consumer -> {
-              assertThat(consumer.client()).contains(new ConsumerSummary.Client("a", "h"));
+              assertThat(consumer.client()).contains(new ConsumerSummary.ClientSummary("a", "h"));
               assertThat(consumer.partitions()).isEqualTo(PARTITIONS);
             });
 
@@ -209,7 +209,7 @@ class ClassicMembersTest {
     var stored = value(uses.groupOffsets(Rights.ALL).fetch(cluster(), group));
     committed.forEach(
         (partition, offset) ->
-            assertThat(stored.get(new NamedPartition(TOPIC, partition)).offset())
+            assertThat(stored.get(new CommittedPartition(TOPIC, partition)).offset())
                 .as("commit of partition %d", partition)
                 .isGreaterThanOrEqualTo(offset));
   }
@@ -242,8 +242,8 @@ class ClassicMembersTest {
       this.name = name;
     }
 
-    private Caller caller() {
-      return new Caller(id, Optional.empty());
+    private RequestingMember caller() {
+      return new RequestingMember(id, Optional.empty());
     }
 
     ClassicReply<Joined> join() throws InterruptedException {
@@ -257,7 +257,7 @@ class ClassicMembersTest {
                       caller(),
                       name + "-" + ids,
                       false,
-                      new Client(name, "h", 6_000, 5_000),
+                      new JoiningClient(name, "h", 6_000, 5_000),
                       "consumer",
                       List.of(new Protocol("range", bytes(name), List.of(TOPIC))))));
     }
@@ -277,10 +277,10 @@ class ClassicMembersTest {
         return false;
       }
       id = place.memberId();
-      Map<String, List<NamedPartition>> dealt = new HashMap<>();
+      Map<String, List<CommittedPartition>> dealt = new HashMap<>();
       for (int i = 0; i < PARTITIONS && !place.members().isEmpty(); i++) {
         String owner = place.members().get(i % place.members().size()).memberId();
-        dealt.computeIfAbsent(owner, _ -> new ArrayList<>()).add(new NamedPartition(TOPIC, i));
+        dealt.computeIfAbsent(owner, _ -> new ArrayList<>()).add(new CommittedPartition(TOPIC, i));
       }
       Map<String, Assignment> assignments = new HashMap<>();
       dealt.forEach(
@@ -320,10 +320,12 @@ class ClassicMembersTest {
     }
 
     boolean commit(int partition, long offset) {
-      Commit commit = new Commit(new NamedPartition(TOPIC, partition), offset, -1, "");
+      KafkaCommit commit =
+          new KafkaCommit(new CommittedPartition(TOPIC, partition), offset, -1, "");
       Answer<CommitOutcome> answer =
           uses.groupOffsets(Rights.ALL)
-              .commit(cluster(), new CommitRequest(group, caller(), generation, List.of(commit)));
+              .commit(
+                  cluster(), new KafkaCommitRequest(group, caller(), generation, List.of(commit)));
       return answer instanceof Answer.Ok<CommitOutcome>(CommitOutcome outcome)
           && outcome.reply() instanceof Ready<?>;
     }

@@ -221,7 +221,8 @@ final class GrowingNode {
   }
 
   private ClusterFile clusterFile(String logDirectory) throws IOException {
-    return ((ClusterFiles.Found.Whole) new ClusterFiles(disk, List.of(HOME)).read(logDirectory))
+    return ((ClusterFiles.ClusterCopies.Whole)
+            new ClusterFiles(disk, List.of(HOME)).read(logDirectory))
         .file();
   }
 

@@ -55,6 +55,8 @@ class NodeFormatsTest {
 
   @Test
   void everyCommandIsAmongThem() {
-    assertThat(COMMANDS).map(DeploymentCommand::kind).containsOnly(DeploymentCommand.Kind.values());
+    assertThat(COMMANDS)
+        .map(DeploymentCommand::kind)
+        .containsOnly(DeploymentCommand.CommandKind.values());
   }
 }

@@ -10,7 +10,7 @@ import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.append.ScriptedGroup;
 import io.ottla.broker.produce.ProduceEvents.StreamRequest;
-import io.ottla.broker.produce.ProduceStream.Extent;
+import io.ottla.broker.produce.ProduceStream.CommittedRange;
 import io.ottla.broker.produce.ProduceStream.NumberedEvent;
 import io.ottla.broker.produce.ProduceStream.Progress;
 import io.ottla.broker.store.PartitionId;
@@ -328,14 +328,14 @@ class ProduceStreamTest {
 
   /** What is committed of that body, counted in the logs. */
   private Progress progressOf(String name, int lines) {
-    SortedMap<Integer, Extent> extents = new TreeMap<>();
+    SortedMap<Integer, CommittedRange> extents = new TreeMap<>();
     for (int partition = 0; partition < PARTITIONS; partition++) {
       List<String> log = log(partition);
       List<String> values = valuesOf(name, lines, partition);
       if (!values.isEmpty()) {
         extents.put(
             partition,
-            new Extent(
+            new CommittedRange(
                 log.indexOf(values.getFirst()), log.indexOf(values.getLast()), values.size()));
       }
     }

@@ -41,10 +41,10 @@ final class SearchedLogs implements PartitionReader, AutoCloseable {
     return logs.get(partition);
   }
 
-  List<Piece.Source> sources() {
-    List<Piece.Source> sources = new ArrayList<>();
+  List<SearchedBatches.SearchedPartition> sources() {
+    List<SearchedBatches.SearchedPartition> sources = new ArrayList<>();
     for (int i = 0; i < logs.size(); i++) {
-      sources.add(new Piece.Source(this, TOPIC, i));
+      sources.add(new SearchedBatches.SearchedPartition(this, TOPIC, i));
     }
     return sources;
   }

@@ -26,7 +26,7 @@ class KafkaProducersTest {
   private static final int MAX = Integer.MAX_VALUE;
 
   private final ProducerMemory memory = ProducerMemory.unlimited();
-  private final ProducerMemory.Share share = memory.open();
+  private final ProducerMemory.StoreMemory share = memory.open();
   private KafkaProducers producers = new KafkaProducers(KafkaProducers.Snapshot.EMPTY, share);
   private final ForgottenProducers forgotten = new ForgottenProducers();
   private long offset;

@@ -27,7 +27,7 @@ class SequenceWindowTest {
 
   private final long seed = Long.getLong("ottla.seed", System.nanoTime());
   private final Random random = new Random(seed);
-  private final ProducerMemory.Share memory = ProducerMemory.unlimited().open();
+  private final ProducerMemory.StoreMemory memory = ProducerMemory.unlimited().open();
 
   /** A sorted map that forgets its lowest sequence beyond the window. */
   private static final class Model {

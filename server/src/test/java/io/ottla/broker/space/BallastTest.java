@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.broker.host.TroubledDisk;
 import io.ottla.broker.host.TroubledDisk.Operation;
 import io.ottla.broker.space.SpaceWatch.Level;
-import io.ottla.broker.space.SpaceWatch.Reading;
+import io.ottla.broker.space.SpaceWatch.MeasuredSpace;
 import io.ottla.disk.SystemDisk;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -26,7 +26,7 @@ class BallastTest {
 
   private static void tend(Ballast ballast, Level level, int looks) {
     for (int i = 0; i < looks; i++) {
-      ballast.tend(new Reading(level, 0, 0, RESERVE), true);
+      ballast.tend(new MeasuredSpace(level, 0, 0, RESERVE), true);
     }
   }
 
@@ -57,7 +57,7 @@ class BallastTest {
     Ballast ballast = ballast();
 
     for (int i = 0; i < 2 * LOOKS; i++) {
-      ballast.tend(new Reading(Level.ROOM, 0, 0, RESERVE), false);
+      ballast.tend(new MeasuredSpace(Level.ROOM, 0, 0, RESERVE), false);
     }
 
     assertThat(file()).doesNotExist();
@@ -85,7 +85,7 @@ class BallastTest {
     Ballast ballast = new Ballast(disk, broker);
 
     for (int i = 0; i < LOOKS; i++) {
-      ballast.tend(new Reading(Level.ROOM, 0, 0, 4 * RESERVE), true);
+      ballast.tend(new MeasuredSpace(Level.ROOM, 0, 0, 4 * RESERVE), true);
     }
 
     assertThat(writes).hasValue(2);

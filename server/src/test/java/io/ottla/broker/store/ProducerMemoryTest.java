@@ -21,7 +21,7 @@ class ProducerMemoryTest {
     var memory = new ProducerMemory(() -> budget.producerBytesBeside(REPLICAS));
     List<PartitionProducers> partitions = new ArrayList<>();
     for (int replica = 0; replica < REPLICAS; replica++) {
-      ProducerMemory.Share share = memory.open();
+      ProducerMemory.StoreMemory share = memory.open();
       for (int partition = 0; partition < 100; partition++) {
         partitions.add(new PartitionProducers(share));
       }

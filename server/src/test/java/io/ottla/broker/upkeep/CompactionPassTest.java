@@ -256,7 +256,7 @@ class CompactionPassTest {
             replica.config().segmentBytes(),
             store.reader(),
             Compression.NONE,
-            new CompactionPass.Limits(at -> nowMs - at, TOMBSTONES_STAY_MS, memoryBytes),
+            new CompactionPass.PassLimits(at -> nowMs - at, TOMBSTONES_STAY_MS, memoryBytes),
             command -> count[0]++ < failing && compact(command));
     cleanOffset = pass.run(cleanOffset);
   }

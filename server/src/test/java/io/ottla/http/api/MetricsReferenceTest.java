@@ -80,7 +80,7 @@ class MetricsReferenceTest {
             1,
             0,
             List.of(
-                new KafkaNumbers.OfApi(
+                new KafkaNumbers.ApiNumbers(
                     "Fetch", Histogram.ofNanos(), Map.of("OFFSET_OUT_OF_RANGE", 1L), 0, 1, 1))));
     SERVED.showPeerCertificate(Instant.EPOCH);
     api.get("/nothing").problem(404, "route_not_found");

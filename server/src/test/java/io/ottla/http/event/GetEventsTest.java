@@ -7,9 +7,9 @@ import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.fetch.FetchRequest;
 import io.ottla.broker.fetch.FetchResult;
-import io.ottla.broker.poll.Caller;
 import io.ottla.broker.poll.PollRequest;
 import io.ottla.broker.poll.PollResult;
+import io.ottla.broker.poll.WaitingClient;
 import io.ottla.broker.stream.EventStream;
 import io.ottla.http.head.RequestHeaders;
 import io.ottla.http.problem.ProblemException;
@@ -29,7 +29,7 @@ class GetEventsTest {
     }
 
     @Override
-    public Answer<PollResult> poll(PollRequest request, Caller caller) {
+    public Answer<PollResult> poll(PollRequest request, WaitingClient caller) {
       return Answer.refused(code, "by the test");
     }
 

@@ -10,7 +10,7 @@ import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.memory.MemoryClaim;
 import io.ottla.broker.memory.MemoryShare;
-import io.ottla.broker.poll.Caller;
+import io.ottla.broker.poll.WaitingClient;
 import io.ottla.broker.produce.ProduceRequest;
 import io.ottla.broker.produce.ProduceResult;
 import io.ottla.broker.produce.ProduceResult.EventResult;
@@ -73,7 +73,7 @@ class PostEventsTest {
         bytes.length,
         RequestMemory.unbounded(),
         Principal.ANYBODY,
-        Caller.PATIENT,
+        WaitingClient.PATIENT,
         StreamLimit.NONE);
   }
 
@@ -152,7 +152,7 @@ class PostEventsTest {
         body.length,
         held,
         Principal.ANYBODY,
-        Caller.PATIENT,
+        WaitingClient.PATIENT,
         StreamLimit.NONE);
   }
 

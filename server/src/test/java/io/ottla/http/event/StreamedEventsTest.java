@@ -7,6 +7,7 @@ import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.poll.EventIds;
 import io.ottla.broker.stream.EventStream;
+import io.ottla.broker.stream.EventStream.StreamPart;
 import io.ottla.broker.stream.StreamReader;
 import io.ottla.http.server.StreamTaker;
 import java.time.Duration;
@@ -34,7 +35,7 @@ class StreamedEventsTest {
     public void readBy(StreamReader reader) {}
 
     @Override
-    public Answer<Part> next(Duration maxWait) {
+    public Answer<StreamPart> next(Duration maxWait) {
       EventIds ids =
           new EventIds() {
             @Override
@@ -48,7 +49,7 @@ class StreamedEventsTest {
             }
           };
       return silences-- > 0
-          ? Answer.ok(new Part(List.of(), ids, List.of()))
+          ? Answer.ok(new StreamPart(List.of(), ids, List.of()))
           : Answer.refused(Refusal.of(RefusalCode.TOPIC_NOT_FOUND, "gone"));
     }
 

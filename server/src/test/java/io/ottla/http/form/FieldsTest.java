@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.ottla.broker.answer.Fact;
-import io.ottla.broker.fetch.StartFrom;
+import io.ottla.groups.state.StartFrom;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
 import java.util.Map;

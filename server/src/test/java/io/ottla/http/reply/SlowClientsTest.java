@@ -23,7 +23,8 @@ class SlowClientsTest {
   private final AtomicLong nanoTime = new AtomicLong(1);
   private final SlowClients clients =
       SlowClients.start(
-          new SlowClients.Limits(LIMIT, Duration.ofSeconds(30), Duration.ofMinutes(5), 1 << 20),
+          new SlowClients.HttpTimeouts(
+              LIMIT, Duration.ofSeconds(30), Duration.ofMinutes(5), 1 << 20),
           nanoTime::get,
           Duration.ofMillis(1));
 
@@ -76,14 +77,14 @@ class SlowClientsTest {
     clients.close();
   }
 
-  private SlowClients.Client arrive(Connection connection) {
+  private SlowClients.WatchedClient arrive(Connection connection) {
     return clients.begin(connection.context(), true);
   }
 
   @Test
   void aRequestThatWasGivenUpIsNotItsThreadsAnyMore() throws Exception {
     Connection connection = new Connection();
-    SlowClients.Client client = arrive(connection);
+    SlowClients.WatchedClient client = arrive(connection);
     nanoTime.addAndGet(LIMIT.toNanos() + 1);
     await().until(() -> connection.writes.get() == 1);
     Thread thread = Thread.currentThread();
@@ -120,7 +121,7 @@ class SlowClientsTest {
   @Test
   void aRequestThatHasArrivedIsNotGivenUp() {
     Connection connection = new Connection();
-    SlowClients.Client client = arrive(connection);
+    SlowClients.WatchedClient client = arrive(connection);
     assertThat(clients.arrived(client)).isTrue();
     Connection other = new Connection();
     arrive(other);

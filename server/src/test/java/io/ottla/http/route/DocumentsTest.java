@@ -21,7 +21,6 @@ import io.ottla.broker.consumer.GroupDescription.OwnedPartition;
 import io.ottla.broker.consumer.GroupDescription.Summary;
 import io.ottla.broker.consumer.GroupState;
 import io.ottla.broker.consumer.GroupSummary;
-import io.ottla.broker.fetch.StartFrom;
 import io.ottla.broker.host.BrokerState;
 import io.ottla.broker.host.NotServed;
 import io.ottla.broker.identity.SetAsideDirectory;
@@ -30,8 +29,9 @@ import io.ottla.broker.offset.CommitResult.Committed;
 import io.ottla.broker.offset.OffsetsResult;
 import io.ottla.broker.offset.OffsetsResult.PartitionProgress;
 import io.ottla.broker.offset.SeekResult;
-import io.ottla.broker.poll.PollResult.TopicPartition;
+import io.ottla.broker.poll.PollResult.NamedPartition;
 import io.ottla.broker.produce.DescribeProducers.Registered;
+import io.ottla.groups.state.StartFrom;
 import io.ottla.http.head.RequestHeaders;
 import io.ottla.http.reply.Reply;
 import io.ottla.http.request.Request;
@@ -60,8 +60,8 @@ import org.junit.jupiter.api.Test;
 class DocumentsTest {
   private static final UUID ID = new UUID(1, 2);
   private static final long CREATED_MS = 1_760_000_000_000L;
-  private static final TopicPartition LIKED_0 = new TopicPartition("liked", 0);
-  private static final TopicPartition LIKED_1 = new TopicPartition("liked", 1);
+  private static final NamedPartition LIKED_0 = new NamedPartition("liked", 0);
+  private static final NamedPartition LIKED_1 = new NamedPartition("liked", 1);
   private static final ConsumerMembership MEMBERSHIP =
       new ConsumerMembership(7, "g \"ü\" \\ 😀", 3, List.of(LIKED_0, LIKED_1), List.of(LIKED_1));
   private static final PartitionProgress PROGRESS =
@@ -137,9 +137,11 @@ class DocumentsTest {
   @Test
   void clusters() throws Exception {
     var unlisted =
-        new NotServed("old", Optional.empty(), NotServed.State.UNLISTED, "it is not listed");
+        new NotServed(
+            "old", Optional.empty(), NotServed.NotServedState.UNLISTED, "it is not listed");
     var damaged =
-        new NotServed("c2", Optional.of("c2"), NotServed.State.DAMAGED, "its file is torn");
+        new NotServed(
+            "c2", Optional.of("c2"), NotServed.NotServedState.DAMAGED, "its file is torn");
     ClusterDescription plain = cluster(Optional.empty(), Optional.empty());
 
     assertThat(
@@ -408,7 +410,7 @@ class DocumentsTest {
           "g",
           "c1",
           "classic",
-          Optional.of(new ConsumerSummary.Client("shop", "10.0.0.7")),
+          Optional.of(new ConsumerSummary.ClientSummary("shop", "10.0.0.7")),
           false,
           CREATED_MS,
           List.of(),
@@ -467,7 +469,8 @@ class DocumentsTest {
   @Test
   void offsets() throws Exception {
     var positions =
-        List.of(new SeekResult.Position("liked", 0, 5), new SeekResult.Position("liked", 1, 6));
+        List.of(
+            new SeekResult.SoughtOffset("liked", 0, 5), new SeekResult.SoughtOffset("liked", 1, 6));
     var committed = List.of(new Committed("liked", 0, 5), new Committed("liked", 1, 6));
 
     assertThat(json(new SeekResult(7, "g", positions)))

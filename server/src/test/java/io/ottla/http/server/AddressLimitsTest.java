@@ -74,8 +74,8 @@ class AddressLimitsTest {
       AddressLimit addressStreams,
       Optional<TlsIdentity> tls) {
     HttpServer.Config usual = new HttpServer.Config("127.0.0.1", 0);
-    HttpServer.Limits limits =
-        new HttpServer.Limits(
+    HttpServer.ClientLimits limits =
+        new HttpServer.ClientLimits(
             streams,
             connections,
             addressStreams,

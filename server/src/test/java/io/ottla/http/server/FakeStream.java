@@ -8,6 +8,7 @@ import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.produce.ProduceEvents.StreamRequest;
 import io.ottla.broker.produce.ProduceStream;
+import io.ottla.broker.produce.ProduceStream.CommittedRange;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,7 +40,7 @@ final class FakeStream implements ProduceStream {
   volatile Refusal refusal;
   volatile long refusesFrom = Long.MAX_VALUE;
   volatile StreamRequest request;
-  private final SortedMap<Integer, Extent> extents = new TreeMap<>();
+  private final SortedMap<Integer, CommittedRange> extents = new TreeMap<>();
 
   Answer<ProduceStream> open(StreamRequest asked) {
     request = asked;
@@ -81,8 +82,8 @@ final class FakeStream implements ProduceStream {
       long offset = extents.containsKey(partition) ? extents.get(partition).last() + 1 : 0;
       extents.merge(
           partition,
-          new Extent(offset, offset, 1),
-          (extent, one) -> new Extent(extent.first(), one.last(), extent.count() + 1));
+          new CommittedRange(offset, offset, 1),
+          (extent, one) -> new CommittedRange(extent.first(), one.last(), extent.count() + 1));
     }
     values.addAll(newValues);
     keys.addAll(newKeys);

@@ -46,7 +46,7 @@ class GivenUpRequestsTest {
               return Reply.json(201, new JsonBuffer(8).raw("1"));
             });
     var limits =
-        new SlowClients.Limits(LIMIT, Duration.ofSeconds(30), Duration.ofMinutes(5), 1 << 20);
+        new SlowClients.HttpTimeouts(LIMIT, Duration.ofSeconds(30), Duration.ofMinutes(5), 1 << 20);
     return HttpServer.start(
         new HttpServer.Config("127.0.0.1", 0),
         new RouteTable(List.of(publish)),

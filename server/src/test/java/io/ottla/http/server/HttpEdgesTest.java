@@ -465,7 +465,7 @@ class HttpEdgesTest {
                 List.of(
                     Route.of("POST", "/echo", request -> Reply.noContent()),
                     Route.of("POST", "/events", request -> Reply.noContent()))),
-            new SlowClients.Limits(
+            new SlowClients.HttpTimeouts(
                 Duration.ofMillis(200), Duration.ofSeconds(30), Duration.ofMinutes(5), 1 << 20));
     try {
       Exchange exchange = RawHttp.exchangeToTheEnd(impatient.port(), beginning);

@@ -93,7 +93,7 @@ class ListenerTest {
             maxConnections,
             MemoryBudget.ofThisProcess(),
             () -> {},
-            HttpServer.Limits.USUAL,
+            HttpServer.ClientLimits.USUAL,
             HttpServer.Security.none("127.0.0.1")),
         new RouteTable(List.of(route)));
   }

@@ -2,6 +2,7 @@ package io.ottla.http.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.http.page.PageRoutes;
 import io.ottla.http.request.Route;
 import io.ottla.http.request.Route.Handling;
 import io.ottla.testkit.openapi.ApiDescription;

@@ -87,14 +87,14 @@ class RelayedRequestsTest {
 
   private static HttpServer.Config config() {
     HttpServer.Config usual = new HttpServer.Config("127.0.0.1", 0);
-    HttpServer.Limits limits = usual.limits();
+    HttpServer.ClientLimits limits = usual.limits();
     return new HttpServer.Config(
         usual.host(),
         usual.port(),
         usual.maxConnections(),
         usual.memory(),
         usual.onDeaf(),
-        new HttpServer.Limits(
+        new HttpServer.ClientLimits(
             limits.streams(),
             AddressLimit.of(OF_ADDRESS, List.of()),
             limits.addressStreams(),

@@ -74,7 +74,8 @@ class StalledClientsTest {
     return HttpServer.start(
         new HttpServer.Config("127.0.0.1", 0),
         new RouteTable(List.of(endless, large)),
-        new SlowClients.Limits(Duration.ofSeconds(60), piece, Duration.ofMinutes(5), heldBytes));
+        new SlowClients.HttpTimeouts(
+            Duration.ofSeconds(60), piece, Duration.ofMinutes(5), heldBytes));
   }
 
   private static Socket ask(HttpServer server) throws IOException {

@@ -38,7 +38,7 @@ public final class StreamTaker {
                 (_, _, _) -> writer);
     Duration minute = Duration.ofMinutes(1);
     try (SlowClients clients =
-        SlowClients.start(new SlowClients.Limits(minute, minute, minute, Long.MAX_VALUE))) {
+        SlowClients.start(new SlowClients.HttpTimeouts(minute, minute, minute, Long.MAX_VALUE))) {
       body.writeTo(
           new StreamOutput(
               clients, clients.begin(connection, false), MemoryClaim.unbounded(), false));

@@ -59,7 +59,7 @@ class UploadTest {
         HttpServer.start(
             new HttpServer.Config("127.0.0.1", 0),
             new RouteTable(List.of(route, Route.of("POST", "/whole", _ -> Reply.noContent()))),
-            new SlowClients.Limits(arrival, Duration.ofSeconds(30), silence, 1 << 20));
+            new SlowClients.HttpTimeouts(arrival, Duration.ofSeconds(30), silence, 1 << 20));
   }
 
   @AfterEach

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.access.right.Rights;
 import io.ottla.broker.fetch.ReadBuffers;
 import io.ottla.kafka.request.Call;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import io.ottla.kafka.wire.Records;
 import io.ottla.log.batch.RecordBatch;
 import io.ottla.log.batch.RecordBatches;
@@ -214,7 +214,7 @@ class FetchTest {
     FetchRequestData request = request(0, 1, topic, partitions.toArray(FetchPartition[]::new));
 
     for (int i = 0; i < 10; i++) {
-      Reply reply = fetch.handle(topics.call(NEWEST, request, 1));
+      Response reply = fetch.handle(topics.call(NEWEST, request, 1));
 
       List<PartitionData> data =
           ServedTopics.body(reply, FetchResponseData.class).responses().getFirst().partitions();
@@ -223,7 +223,7 @@ class FetchTest {
           .extracting(each -> Records.sizeBytes(each) / 900_000)
           .as("answer %d", i)
           .containsExactly(1, 1, 1, 1, 0, 0);
-      ((Reply.Ready) reply).written().run();
+      ((Response.Ready) reply).written().run();
     }
   }
 
@@ -239,9 +239,9 @@ class FetchTest {
         .atMost(Duration.ofSeconds(60))
         .untilAsserted(
             () -> {
-              Reply reply = fetch.handle(topics.call(NEWEST, request, 1));
+              Response reply = fetch.handle(topics.call(NEWEST, request, 1));
               List<Long> found = offsets(only(ServedTopics.body(reply, FetchResponseData.class)));
-              ((Reply.Ready) reply).written().run();
+              ((Response.Ready) reply).written().run();
               assertThat(found.getFirst()).isGreaterThan(2);
             });
   }
@@ -258,7 +258,7 @@ class FetchTest {
       few.handle(topics.call(NEWEST, request, 1));
     }
 
-    Reply reply = few.handle(topics.call(NEWEST, request, 1));
+    Response reply = few.handle(topics.call(NEWEST, request, 1));
 
     assertThat(offsets(only(ServedTopics.body(reply, FetchResponseData.class))))
         .containsExactly(0L, 1L);
@@ -269,7 +269,7 @@ class FetchTest {
     return errors(fetch.handle(topics.call(NEWEST, request, broker))).getFirst();
   }
 
-  private static List<Errors> errors(Reply reply) {
+  private static List<Errors> errors(Response reply) {
     return ServedTopics.body(reply, FetchResponseData.class).responses().stream()
         .flatMap(topic -> topic.partitions().stream())
         .map(data -> Errors.forCode(data.errorCode()))
@@ -280,9 +280,9 @@ class FetchTest {
   private FetchResponseData ask(int version, FetchRequestData request, Topic topic)
       throws InterruptedException {
     Call<FetchRequestData> call = topics.call(version, request, topics.leader(topic, 0).brokerId());
-    Reply reply = fetch.handle(call);
+    Response reply = fetch.handle(call);
     return ServedTopics.body(
-        reply instanceof Reply.Pending later ? later.answer().await() : reply,
+        reply instanceof Response.Pending later ? later.answer().await() : reply,
         FetchResponseData.class);
   }
 

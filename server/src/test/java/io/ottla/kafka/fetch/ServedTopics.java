@@ -19,7 +19,7 @@ import io.ottla.broker.store.DataCommand;
 import io.ottla.disk.SystemDisk;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Client;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import io.ottla.kafka.request.Seat;
 import io.ottla.kafka.server.BrokerPorts;
 import io.ottla.kafka.server.KafkaServer;
@@ -183,8 +183,8 @@ public final class ServedTopics implements AutoCloseable {
             useCases));
   }
 
-  public static <T extends ApiMessage> T body(Reply reply, Class<T> type) {
-    return type.cast(((Reply.Ready) reply).body());
+  public static <T extends ApiMessage> T body(Response reply, Class<T> type) {
+    return type.cast(((Response.Ready) reply).body());
   }
 
   private static <T> T value(Answer<T> answer) {

@@ -11,14 +11,14 @@ import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.consumer.ConsumerMembership;
 import io.ottla.broker.consumer.ConsumerSettings;
 import io.ottla.broker.consumer.Consumers;
-import io.ottla.broker.fetch.StartFrom;
 import io.ottla.broker.membership.GroupOffsets;
 import io.ottla.broker.offset.CommitRequest;
 import io.ottla.broker.offset.CommitRequest.PartitionOffset;
 import io.ottla.broker.offset.OffsetsRequest;
-import io.ottla.groups.classic.ClassicRequest.Caller;
-import io.ottla.groups.classic.ClassicRequest.NamedPartition;
+import io.ottla.groups.classic.ClassicRequest.CommittedPartition;
+import io.ottla.groups.classic.ClassicRequest.RequestingMember;
 import io.ottla.groups.state.CommittedOffset;
+import io.ottla.groups.state.StartFrom;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -260,11 +260,11 @@ class JavaConsumersTest {
   @Test
   void aNegativeCommitIsKeptForKafkasClientsAndIsNoneOverHttp() {
     GroupOffsets offsets = served.uses.groupOffsets(Rights.ALL);
-    var first = new NamedPartition("t", 0);
-    var nobody = new Caller("", Optional.empty());
+    var first = new CommittedPartition("t", 0);
+    var nobody = new RequestingMember("", Optional.empty());
     for (long offset : new long[] {7, -1, -2}) {
-      var commits = List.of(new GroupOffsets.Commit(first, offset, -1, ""));
-      var request = new GroupOffsets.CommitRequest("negative", nobody, -1, commits);
+      var commits = List.of(new GroupOffsets.KafkaCommit(first, offset, -1, ""));
+      var request = new GroupOffsets.KafkaCommitRequest("negative", nobody, -1, commits);
       assertThat(value(offsets.commit(served.cluster(), request)).refusals())
           .containsExactly(Optional.empty());
       assertThat(value(offsets.fetch(served.cluster(), "negative")).get(first).offset())

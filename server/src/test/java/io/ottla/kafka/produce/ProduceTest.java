@@ -9,7 +9,7 @@ import io.ottla.broker.store.PartitionId;
 import io.ottla.broker.store.PartitionRead;
 import io.ottla.kafka.fetch.ServedTopics;
 import io.ottla.kafka.request.Call;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import io.ottla.kafka.request.Seat;
 import io.ottla.kafka.wire.Records;
 import io.ottla.log.batch.RecordBatch;
@@ -278,9 +278,9 @@ class ProduceTest {
   void requestsOverlapAndKeepTheirOrder() throws Exception {
     Topic topic = create("overlap");
     long id = newProducer();
-    List<Reply.Pending> pending = new ArrayList<>();
+    List<Response.Pending> pending = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
-      pending.add((Reply.Pending) begin(9, ALL, topic, of(id, 0, i, "v" + i)));
+      pending.add((Response.Pending) begin(9, ALL, topic, of(id, 0, i, "v" + i)));
     }
 
     for (int i = 0; i < pending.size(); i++) {
@@ -435,8 +435,8 @@ class ProduceTest {
     topics.leader(topic, 0);
     ProduceRequestData request = request(9, ALL, topic, plain("a"));
 
-    Reply other = produce.handle(topics.call(9, request, 2));
-    Reply stranger = produce.handle(topics.call(9, request, 1, Rights.NONE));
+    Response other = produce.handle(topics.call(9, request, 2));
+    Response stranger = produce.handle(topics.call(9, request, 1, Rights.NONE));
 
     assertThat(Errors.forCode(only(body(other)).errorCode()))
         .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
@@ -450,10 +450,10 @@ class ProduceTest {
     Topic topic = create("silent");
     topics.leader(topic, 0);
 
-    assertThat(((Reply.Pending) begin(9, (short) 0, topic, plain("a"))).answer().await())
-        .isInstanceOf(Reply.Nothing.class);
-    assertThat(((Reply.Pending) begin(9, (short) 0, topic, null)).answer().await())
-        .isInstanceOf(Reply.Close.class);
+    assertThat(((Response.Pending) begin(9, (short) 0, topic, plain("a"))).answer().await())
+        .isInstanceOf(Response.Nothing.class);
+    assertThat(((Response.Pending) begin(9, (short) 0, topic, null)).answer().await())
+        .isInstanceOf(Response.Close.class);
     assertThat(Errors.forCode(only(body(begin(9, (short) 2, topic, plain("b")))).errorCode()))
         .isEqualTo(Errors.INVALID_REQUIRED_ACKS);
 
@@ -473,7 +473,7 @@ class ProduceTest {
         .as("an id behind all that were reserved")
         .allSatisfy(producer -> assertThat(producer.id()).isGreaterThan(100));
 
-    Reply refused =
+    Response refused =
         new InitProducerId()
             .handle(topics.call(4, new InitProducerIdRequestData().setTransactionalId("t"), 1));
     InitProducerIdResponseData answer =
@@ -491,7 +491,7 @@ class ProduceTest {
 
   private static long newProducer() {
     InitProducerIdRequestData request = new InitProducerIdRequestData().setTransactionalId(null);
-    Reply reply = new InitProducerId().handle(topics.call(4, request, 1));
+    Response reply = new InitProducerId().handle(topics.call(4, request, 1));
     InitProducerIdResponseData answer = ServedTopics.body(reply, InitProducerIdResponseData.class);
     assertThat(Errors.forCode(answer.errorCode())).isEqualTo(Errors.NONE);
     assertThat(answer.producerEpoch()).isZero();
@@ -546,7 +546,7 @@ class ProduceTest {
     return request;
   }
 
-  private Reply begin(int version, short acks, Topic topic, ByteBuffer batch)
+  private Response begin(int version, short acks, Topic topic, ByteBuffer batch)
       throws InterruptedException {
     return produce.handle(topics.call(version, request(version, acks, topic, batch), 1));
   }
@@ -571,8 +571,9 @@ class ProduceTest {
     return new ProduceResponseData(bytes, (short) version);
   }
 
-  private static ProduceResponseData body(Reply reply) throws InterruptedException {
-    return ServedTopics.body(((Reply.Pending) reply).answer().await(), ProduceResponseData.class);
+  private static ProduceResponseData body(Response reply) throws InterruptedException {
+    return ServedTopics.body(
+        ((Response.Pending) reply).answer().await(), ProduceResponseData.class);
   }
 
   private static PartitionProduceResponse only(ProduceResponseData answer) {

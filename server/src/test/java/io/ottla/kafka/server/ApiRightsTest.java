@@ -127,7 +127,7 @@ class ApiRightsTest {
                 Optional.empty(),
                 100,
                 new MemoryShare(64 << 20),
-                KafkaServer.Limits.USUAL,
+                KafkaServer.KafkaTimeouts.USUAL,
                 Audit.NONE),
             cluster.useCases(),
             ApiTable.ofThisServer(FirstUse.createsNothing()));

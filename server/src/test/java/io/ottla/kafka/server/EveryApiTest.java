@@ -10,7 +10,7 @@ import io.ottla.kafka.cluster.FirstUse;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Client;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import io.ottla.kafka.wire.ReplyBuffer;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -72,11 +72,11 @@ class EveryApiTest {
     Principal caller = new Principal("test", rights, RateLimits.NONE, "id", Authentication.TOKEN);
     Client client =
         new Client("test", InetAddress.getLoopbackAddress(), caller, cluster.useCases());
-    Reply reply = api.handler().handle(new Call<>(version, body, cluster.seat(), client));
-    if (reply instanceof Reply.Pending(Reply.Later later, _)) {
+    Response reply = api.handler().handle(new Call<>(version, body, cluster.seat(), client));
+    if (reply instanceof Response.Pending(Response.Later later, _)) {
       reply = later.await();
     }
-    if (reply instanceof Reply.Ready(ApiMessage answer, Runnable written)) {
+    if (reply instanceof Response.Ready(ApiMessage answer, Runnable written)) {
       written.run();
       return answer;
     }

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.kafka.request.Api;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -126,10 +126,10 @@ class KafkaConnectionTest {
             Api.LARGE,
             _ -> {
               allBegun.countDown();
-              return new Reply.Pending(
+              return new Response.Pending(
                   () -> {
                     allBegun.await(); // so an answer comes only if the others are begun before
-                    return new Reply.Ready(new ProduceResponseData());
+                    return new Response.Ready(new ProduceResponseData());
                   });
             });
     try (TestService service = new TestService(List.of(produce))) {
@@ -154,10 +154,10 @@ class KafkaConnectionTest {
             9,
             Api.LARGE,
             _ ->
-                new Reply.Pending(
+                new Response.Pending(
                     () -> {
                       events.add("published");
-                      return new Reply.Nothing();
+                      return new Response.Nothing();
                     }));
     Api<?> heartbeat =
         Api.<HeartbeatRequestData>of(
@@ -167,7 +167,7 @@ class KafkaConnectionTest {
             Api.SMALL,
             _ -> {
               events.add("heartbeat");
-              return new Reply.Ready(new HeartbeatResponseData());
+              return new Response.Ready(new HeartbeatResponseData());
             });
     try (TestService service = new TestService(List.of(produce, heartbeat))) {
       byte[] answers =
@@ -194,7 +194,7 @@ class KafkaConnectionTest {
           .satisfies(
               entry -> {
                 assertThat(entry.api()).isEqualTo("CreateTopics");
-                assertThat(entry.outcome()).isEqualTo(Audit.Outcome.DONE);
+                assertThat(entry.outcome()).isEqualTo(Audit.AuditOutcome.DONE);
                 assertThat(entry.fields()).contains("topics=");
               });
     }
@@ -209,11 +209,11 @@ class KafkaConnectionTest {
             9,
             Api.LARGE,
             call ->
-                new Reply.Pending(
+                new Response.Pending(
                     () ->
                         call.body().acks() == 0
-                            ? new Reply.Close("refused")
-                            : new Reply.Ready(new ProduceResponseData())));
+                            ? new Response.Close("refused")
+                            : new Response.Ready(new ProduceResponseData())));
     try (TestService service = new TestService(List.of(produce))) {
       byte[] refused = produce((short) 0, 1);
 
@@ -223,11 +223,11 @@ class KafkaConnectionTest {
 
   @Test
   void anErrorInALaterAnswerEndsTheConnection() {
-    Reply.Later fails =
+    Response.Later fails =
         () -> {
           throw new OutOfMemoryError("made by a test");
         };
-    Api<?> produce = Api.of(ApiKeys.PRODUCE, 3, 9, Api.LARGE, _ -> new Reply.Pending(fails));
+    Api<?> produce = Api.of(ApiKeys.PRODUCE, 3, 9, Api.LARGE, _ -> new Response.Pending(fails));
     try (TestService service = new TestService(List.of(produce))) {
       assertThat(service.answerTo(produce((short) 1, 1))).isEmpty();
       assertThat(service.memory.takenBytes()).isZero();
@@ -238,7 +238,11 @@ class KafkaConnectionTest {
   void aLastAnswerIsWrittenAndEndsTheConnection() {
     Api<?> heartbeat =
         Api.of(
-            ApiKeys.HEARTBEAT, 0, 4, Api.SMALL, _ -> new Reply.Last(new HeartbeatResponseData()));
+            ApiKeys.HEARTBEAT,
+            0,
+            4,
+            Api.SMALL,
+            _ -> new Response.Last(new HeartbeatResponseData()));
     try (TestService service = new TestService(List.of(heartbeat))) {
       byte[] answers =
           service.answerTo(

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.kafka.request.Api;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import io.ottla.kafka.wire.Records;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -40,7 +40,8 @@ class KafkaServerTest {
   }
 
   private static TestService patient(Duration idle, Duration request, Duration piece) {
-    return new TestService(TestService.everything(), new KafkaServer.Limits(idle, request, piece));
+    return new TestService(
+        TestService.everything(), new KafkaServer.KafkaTimeouts(idle, request, piece));
   }
 
   @Test
@@ -55,15 +56,15 @@ class KafkaServerTest {
   void aClientThatWaitsForItsAnswerIsNotSilent() throws Exception {
     var begun = new CountDownLatch(1);
     var records = new CountDownLatch(1);
-    Reply.Later later =
+    Response.Later later =
         () -> {
           begun.countDown();
           records.await();
-          return new Reply.Ready(new FetchResponseData());
+          return new Response.Ready(new FetchResponseData());
         };
-    Api<?> fetch = Api.of(ApiKeys.FETCH, 4, 12, Api.SMALL, _ -> new Reply.Pending(later));
+    Api<?> fetch = Api.of(ApiKeys.FETCH, 4, 12, Api.SMALL, _ -> new Response.Pending(later));
     byte[] request = messages.request(ApiKeys.FETCH, (short) 12, 1);
-    var limits = new KafkaServer.Limits(Duration.ofSeconds(3), LONG, LONG);
+    var limits = new KafkaServer.KafkaTimeouts(Duration.ofSeconds(3), LONG, LONG);
     try (TestService service = new TestService(List.of(fetch), limits);
         Socket waiting = connect(service.listen())) {
       waiting.getOutputStream().write(request);
@@ -102,11 +103,11 @@ class KafkaServerTest {
               Records.put(ByteBuffer.allocateDirect(LARGE_BYTES), partition);
               var topic = new FetchResponseData.FetchableTopicResponse().setTopic("t");
               topic.partitions().add(partition);
-              return new Reply.Ready(
+              return new Response.Ready(
                   new FetchResponseData().setResponses(List.of(topic)), written::countDown);
             });
     try (TestService service =
-            new TestService(List.of(fetch), new KafkaServer.Limits(LONG, LONG, SOON));
+            new TestService(List.of(fetch), new KafkaServer.KafkaTimeouts(LONG, LONG, SOON));
         Socket client = connect(service.listen())) {
       client.getOutputStream().write(messages.request(ApiKeys.FETCH, (short) 12, 1));
 
@@ -133,7 +134,7 @@ class KafkaServerTest {
                 Records.put(direct, partition);
                 topic.partitions().add(partition);
               }
-              return new Reply.Ready(new FetchResponseData().setResponses(List.of(topic)));
+              return new Response.Ready(new FetchResponseData().setResponses(List.of(topic)));
             });
     try (TestService service = new TestService(List.of(fetch));
         Socket client = connect(service.listen())) {

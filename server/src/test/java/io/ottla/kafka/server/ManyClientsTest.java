@@ -22,8 +22,8 @@ class ManyClientsTest {
 
   @Test
   void idleClientsCostLittleAndHalfRequestsEnd() throws IOException {
-    KafkaServer.Limits limits =
-        new KafkaServer.Limits(Duration.ofMinutes(10), REQUEST, Duration.ofSeconds(30));
+    KafkaServer.KafkaTimeouts limits =
+        new KafkaServer.KafkaTimeouts(Duration.ofMinutes(10), REQUEST, Duration.ofSeconds(30));
     try (TestService service = new TestService(List.of(), limits)) {
       int port = service.listen().port();
       long heapBefore = HostileFramesTest.heapBytes();

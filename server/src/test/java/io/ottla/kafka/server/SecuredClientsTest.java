@@ -17,7 +17,7 @@ import io.ottla.access.token.TokenWatch;
 import io.ottla.access.token.Tokens;
 import io.ottla.disk.SystemDisk;
 import io.ottla.kafka.request.Api;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import io.ottla.kafka.sasl.SaslSession;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -95,7 +95,7 @@ class SecuredClientsTest {
     service =
         new TestService(
             List.of(metadata(), describe()),
-            KafkaServer.Limits.USUAL,
+            KafkaServer.KafkaTimeouts.USUAL,
             entrance,
             Optional.of(identity));
     port = service.listen().port();
@@ -141,7 +141,7 @@ class SecuredClientsTest {
                       .setNodeId(1)
                       .setHost("localhost")
                       .setPort(port));
-          return new Reply.Ready(answer);
+          return new Response.Ready(answer);
         });
   }
 
@@ -153,7 +153,7 @@ class SecuredClientsTest {
         Api.SMALL,
         call -> {
           callers.add(call.client().principal().name());
-          return new Reply.Ready(
+          return new Response.Ready(
               new DescribeClusterResponseData().setClusterId(CLUSTER).setControllerId(1));
         });
   }

@@ -6,7 +6,7 @@ import io.ottla.broker.memory.MemoryShare;
 import io.ottla.kafka.cluster.FirstUse;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -27,20 +27,23 @@ final class TestService implements AutoCloseable {
   final MemoryShare memory = new MemoryShare(64 << 20);
 
   /** The first notes for the audit log. */
-  final Queue<Audit.Entry> audited = new ArrayBlockingQueue<>(100);
+  final Queue<Audit.AuditNote> audited = new ArrayBlockingQueue<>(100);
 
   private final KafkaServer server;
 
   TestService(List<Api<?>> apis) {
-    this(apis, KafkaServer.Limits.USUAL);
+    this(apis, KafkaServer.KafkaTimeouts.USUAL);
   }
 
-  TestService(List<Api<?>> apis, KafkaServer.Limits limits) {
+  TestService(List<Api<?>> apis, KafkaServer.KafkaTimeouts limits) {
     this(apis, limits, Entrance.OPEN, Optional.empty());
   }
 
   TestService(
-      List<Api<?>> apis, KafkaServer.Limits limits, Entrance entrance, Optional<TlsIdentity> tls) {
+      List<Api<?>> apis,
+      KafkaServer.KafkaTimeouts limits,
+      Entrance entrance,
+      Optional<TlsIdentity> tls) {
     server =
         KafkaServer.start(
             new KafkaServer.Config(
@@ -58,7 +61,7 @@ final class TestService implements AutoCloseable {
   }
 
   private static Api<?> withEmptyAnswers(Api<?> api) {
-    Handler<ApiMessage> handler = _ -> new Reply.Ready(api.key().messageType.newResponse());
+    Handler<ApiMessage> handler = _ -> new Response.Ready(api.key().messageType.newResponse());
     return Api.of(api.key(), api.lowest(), api.highest(), api.maxFrameBytes(), handler);
   }
 

@@ -20,7 +20,7 @@ import io.ottla.kafka.cluster.FirstUse;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Client;
-import io.ottla.kafka.request.Reply;
+import io.ottla.kafka.request.Response;
 import io.ottla.kafka.request.Seat;
 import io.ottla.metadata.Topic;
 import io.ottla.replication.group.ReplicationGroup.Leadership;
@@ -200,7 +200,7 @@ final class AskedCluster implements AutoCloseable {
     Principal principal =
         new Principal("somebody", rights, RateLimits.NONE, "", Authentication.NONE);
     try {
-      Reply reply =
+      Response reply =
           api.handler()
               .handle(
                   new Call<>(
@@ -208,7 +208,7 @@ final class AskedCluster implements AutoCloseable {
                       (T) request,
                       new Seat(cluster(), brokerId),
                       new Client("test", InetAddress.getLoopbackAddress(), principal, useCases)));
-      return ((Reply.Ready) reply).body();
+      return ((Response.Ready) reply).body();
     } catch (InterruptedException e) {
       throw new AssertionError(e);
     }

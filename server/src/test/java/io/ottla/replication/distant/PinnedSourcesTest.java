@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.replication.distant.PinnedSources.Lease;
+import io.ottla.replication.distant.PinnedSources.SourceLease;
 import io.ottla.replication.group.Checkpoint;
 import io.ottla.replication.group.ReplicatedState.PinnedFile;
 import io.ottla.replication.network.ReplicaSource;
@@ -60,7 +60,7 @@ class PinnedSourcesTest {
   @Test
   void piecesOfFilesAndOfTheCheckpointAreRead() throws Exception {
     PinnedSources sources = new PinnedSources();
-    Lease lease = sources.add(new Source());
+    SourceLease lease = sources.add(new Source());
 
     assertThat(sources.read(lease.id(), 0, 3, 100).orElseThrow().remaining()).isEqualTo(2);
     assertThat(sources.read(lease.id(), 0, 5, 100).orElseThrow().remaining()).isZero();
@@ -82,7 +82,7 @@ class PinnedSourcesTest {
     Duration time = Duration.ofMillis(20);
     AtomicLong nanos = new AtomicLong();
     PinnedSources sources = new PinnedSources(time, nanos::get);
-    Lease read = sources.add(new Source());
+    SourceLease read = sources.add(new Source());
     sources.add(new Source());
 
     nanos.addAndGet(time.toNanos() - 1);

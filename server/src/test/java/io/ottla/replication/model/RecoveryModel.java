@@ -316,7 +316,7 @@ final class RecoveryModel {
 
   /**
    * The copy takes its place, and the replica takes part again. If its vote is lost, it votes for
-   * itself in the newest term that the others know: {@code ReplicaRebuilds.Run.tryWith}.
+   * itself in the newest term that the others know: {@code ReplicaRebuilds.RunningRebuild.tryWith}.
    */
   private void host(Group now, int one, List<Step> steps) {
     Replica replica = now.replica(one);

@@ -2,11 +2,11 @@ package io.ottla.replication.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.replication.network.ElectionTimes.Range;
+import io.ottla.replication.network.ElectionTimes.TimeoutRange;
 import org.junit.jupiter.api.Test;
 
 class ElectionTimesTest {
-  private static final Range USUAL = new Range(700, 1_300);
+  private static final TimeoutRange USUAL = new TimeoutRange(700, 1_300);
 
   @Test
   void answersThatFitIntoAnElectionChangeNothing() {
@@ -16,11 +16,11 @@ class ElectionTimesTest {
   /** Ratis may read the shortest time before a change, and the longest after it. */
   @Test
   void timesShrinkInTwoStepsSoThatNoReaderFindsThemInTheWrongOrder() {
-    Range slow = USUAL.after(USUAL, 4_500);
-    Range between = USUAL.after(slow, 0);
+    TimeoutRange slow = USUAL.after(USUAL, 4_500);
+    TimeoutRange between = USUAL.after(slow, 0);
 
     assertThat(slow.minMs()).isEqualTo(4_500);
-    assertThat(between).isEqualTo(new Range(700, 4_500));
+    assertThat(between).isEqualTo(new TimeoutRange(700, 4_500));
     assertThat(USUAL.after(between, 0)).isEqualTo(USUAL);
   }
 }

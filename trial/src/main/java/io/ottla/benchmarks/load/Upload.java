@@ -22,10 +22,10 @@ public final class Upload {
    *
    * @param committed the number of committed events, as the answer says
    */
-  public record Result(long bodyBytes, long committed) {}
+  public record UploadResult(long bodyBytes, long committed) {}
 
   /** Sends this number of lines. An answer that is not 201 causes an {@link IOException}. */
-  public static Result send(URI server, String path, UploadBody body, long lines)
+  public static UploadResult send(URI server, String path, UploadBody body, long lines)
       throws IOException {
     try (Socket socket = new Socket(server.getHost(), server.getPort())) {
       OutputStream out = socket.getOutputStream();
@@ -43,7 +43,7 @@ public final class Upload {
       }
       out.write("0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
       out.flush();
-      return new Result(bodyBytes, committed(socket));
+      return new UploadResult(bodyBytes, committed(socket));
     }
   }
 

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 
 /** One consumer of a group that reads a topic from its beginning. */
-record Consume(String name, long records) implements Scenario {
+record Consume(String name, long records) implements RaceScenario {
   private static final int PARTITIONS = 3;
   private static final int RECORD_BYTES = 1_000;
 

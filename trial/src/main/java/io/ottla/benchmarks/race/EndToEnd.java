@@ -8,7 +8,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** From sending a record until a consumer has it, one record after the other. */
-record EndToEnd(String name) implements Scenario {
+record EndToEnd(String name) implements RaceScenario {
   private static final int RECORDS_PER_SECOND = 100;
   private static final int RECORD_BYTES = 200;
   private static final Pattern RESULT =

@@ -6,7 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /** One producer that sends each record at its time, and how long the acknowledgements take. */
-record FixedRate(String name, int perSecond) implements Scenario {
+record FixedRate(String name, int perSecond) implements RaceScenario {
   private static final int PARTITIONS = 3;
 
   /** A new client needs this time until its own code is compiled. */
@@ -19,7 +19,8 @@ record FixedRate(String name, int perSecond) implements Scenario {
     long warmUpRecords = perSecond * WARM_UP.toSeconds();
     Produce load = new Produce(200, null, perSecond, 0, warmUpRecords);
     long records = warmUpRecords + perSecond * track.runTime().toSeconds();
-    Produce.Result result = track.produce(entrant, topic, load, records, line -> {}).result();
+    Produce.ProduceResult result =
+        track.produce(entrant, topic, load, records, line -> {}).result();
 
     Map<String, Double> figures = new LinkedHashMap<>();
     figures.put("records/s", result.perSecond());

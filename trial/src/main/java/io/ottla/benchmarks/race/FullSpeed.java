@@ -11,7 +11,7 @@ import java.util.Map;
 /**
  * One producer that sends as fast as it can, with the processor time and the memory that it costs.
  */
-final class FullSpeed implements Scenario {
+final class FullSpeed implements RaceScenario {
   private static final long FIRST_RUN_BYTES = 20_000_000;
 
   private final String name;
@@ -40,7 +40,7 @@ final class FullSpeed implements Scenario {
             ? FIRST_RUN_BYTES / load.recordBytes()
             : Math.max(1_000, (long) (before * track.runTime().toSeconds()));
     Loaded loaded = track.produce(entrant, topic, load, records, line -> {});
-    Produce.Result result = loaded.result();
+    Produce.ProduceResult result = loaded.result();
     lastPerSecond.put(entrant, result.perSecond());
 
     Map<String, Double> figures = new LinkedHashMap<>();

@@ -29,7 +29,7 @@ record Produce(
    *
    * @param megabytes the values without their keys and heads, in MiB, as Kafka's tools count
    */
-  record Result(
+  record ProduceResult(
       double perSecond,
       double megabytes,
       double megabytesPerSecond,
@@ -91,15 +91,15 @@ record Produce(
   }
 
   /** Reads what the load's program printed at its end. */
-  static Result read(String output) {
+  static ProduceResult read(String output) {
     Matcher found = RESULT.matcher(output);
-    Result last = null;
+    ProduceResult last = null;
     while (found.find()) {
       double perSecond = Double.parseDouble(found.group(2));
       double megabytesPerSecond = Double.parseDouble(found.group(3));
       double seconds = Double.parseDouble(found.group(1)) / perSecond;
       last =
-          new Result(
+          new ProduceResult(
               perSecond,
               megabytesPerSecond * seconds,
               megabytesPerSecond,

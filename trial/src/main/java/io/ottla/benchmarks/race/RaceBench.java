@@ -80,7 +80,7 @@ public final class RaceBench implements Callable<Integer> {
               + " may be repeated.")
   private List<String> producerSettings = List.of();
 
-  private static List<Scenario> all() throws IOException {
+  private static List<RaceScenario> all() throws IOException {
     Path home = Path.of(System.getProperty("ottla.home", "."));
     Path lines = home.resolve(LINES);
     int lineBytes = (int) (Files.size(lines) / Files.readAllLines(lines).size());
@@ -95,13 +95,13 @@ public final class RaceBench implements Callable<Integer> {
         new FixedRate("latency-20000", 20_000),
         new EndToEnd("end-to-end"),
         new Consume("consume", 1_000_000),
-        new Outage("failover", false),
-        new Outage("restart", true));
+        new OutageRace("failover", false),
+        new OutageRace("restart", true));
   }
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    Map<String, Scenario> known = new LinkedHashMap<>();
+    Map<String, RaceScenario> known = new LinkedHashMap<>();
     all().forEach(scenario -> known.put(scenario.name(), scenario));
     for (String name : scenarios) {
       if (!known.containsKey(name)) {
@@ -122,7 +122,7 @@ public final class RaceBench implements Callable<Integer> {
             withOttla ? OttlaBrokers.start(home, directory.resolve("ottla")) : null) {
       Track track = new Track(jars, kafka, ottla, Duration.ofSeconds(seconds), producerSettings);
       int uncounted = warmUpRounds;
-      for (Scenario scenario : known.values()) {
+      for (RaceScenario scenario : known.values()) {
         race(track, scenario, uncounted);
         uncounted = 1;
       }
@@ -131,7 +131,7 @@ public final class RaceBench implements Callable<Integer> {
     return 0;
   }
 
-  private void race(Track track, Scenario scenario, int uncounted)
+  private void race(Track track, RaceScenario scenario, int uncounted)
       throws IOException, InterruptedException {
     Scores scores = new Scores(scenario.name());
     List<Entrant> order = new ArrayList<>(entrants);

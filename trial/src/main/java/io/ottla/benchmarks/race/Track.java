@@ -49,7 +49,7 @@ final class Track {
    * @param serverCpu the processor time that all brokers took
    * @param loadCpu the processor time that the loading program took, with its start
    */
-  record Loaded(Produce.Result result, Duration serverCpu, Duration loadCpu) {}
+  record Loaded(Produce.ProduceResult result, Duration serverCpu, Duration loadCpu) {}
 
   Duration runTime() {
     return runTime;

@@ -1,7 +1,7 @@
 package io.ottla.torture.damage;
 
+import io.ottla.torture.damage.DamageCase.DamageResult;
 import io.ottla.torture.damage.DamageCase.Done;
-import io.ottla.torture.damage.DamageCase.Result;
 import io.ottla.torture.history.Anomaly;
 import io.ottla.torture.run.Run;
 import io.ottla.torture.run.Workspace;
@@ -72,8 +72,8 @@ public final class DamageAttack {
   private void judge(Workspace workspace, DamagePlan plan, DamageCase next, DamageTable table)
       throws IOException, InterruptedException {
     plan.remember(next);
-    Result result = next.judge(workspace);
-    if (result instanceof Result.Failed failed) {
+    DamageResult result = next.judge(workspace);
+    if (result instanceof DamageResult.Failed failed) {
       Run.say("case %d, %s, fails: %s", next.number(), next.mode().title(), failed.what());
       List<Done> blamed = blame(workspace, plan, next);
       table.add(next, result, blamed);
@@ -91,11 +91,11 @@ public final class DamageAttack {
   private List<Done> blame(Workspace workspace, DamagePlan plan, DamageCase failed)
       throws IOException, InterruptedException {
     List<Done> blamed = new ArrayList<>();
-    boolean alone = failed.done().size() == 1 || failed.mode() == DamageCase.Mode.TWO;
+    boolean alone = failed.done().size() == 1 || failed.mode() == DamageCase.DamagedPart.TWO;
     for (Done one : alone ? List.<Done>of() : failed.done()) {
       if (triedAlone++ < MOST_TRIED_ALONE) {
         DamageCase again = plan.alone(failed, List.of(one));
-        if (again.judge(workspace) instanceof Result.Failed) {
+        if (again.judge(workspace) instanceof DamageResult.Failed) {
           blamed.add(one);
         }
         again.remove(workspace);

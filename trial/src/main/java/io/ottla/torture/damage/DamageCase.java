@@ -19,12 +19,12 @@ import java.util.List;
  * @param mode the kind of case, which decides what may be expected
  * @param done the damages that were done
  */
-record DamageCase(int number, Mode mode, Variant base, List<Done> done) {
+record DamageCase(int number, DamagedPart mode, Variant base, List<Done> done) {
   private static final Duration HEAL_WITHIN = Duration.ofSeconds(60);
   private static final Duration REFUSE_WITHIN = Duration.ofSeconds(20);
 
   /** The part of the deployment that is damaged. */
-  enum Mode {
+  enum DamagedPart {
     /** One broker of three; the others have everything. */
     ONE,
     /** One broker of three, while another was stopped before the last writes. */
@@ -53,31 +53,31 @@ record DamageCase(int number, Mode mode, Variant base, List<Done> done) {
   }
 
   /** The result of a case. */
-  sealed interface Result {
+  sealed interface DamageResult {
     /**
      * Everything is there again. Every replica is whole, too, which is not checked for {@link
-     * Mode#TWO}.
+     * DamagedPart#TWO}.
      */
-    record Healed(Duration time) implements Result {}
+    record Healed(Duration time) implements DamageResult {}
 
     /** The server refuses with a clear message and has shown nothing wrong. */
-    record Refused(String word) implements Result {}
+    record Refused(String word) implements DamageResult {}
 
     /** The server has broken its promise, or does not heal. */
-    record Failed(String what) implements Result {}
+    record Failed(String what) implements DamageResult {}
   }
 
   /** Starts the server on the damaged copy and returns the result. */
-  Result judge(Workspace workspace) throws IOException, InterruptedException {
+  DamageResult judge(Workspace workspace) throws IOException, InterruptedException {
     Path directory = directory(workspace);
     try (DamagedServer server = DamagedServer.launch(directory, directory.resolve("data"))) {
       String notListening = server.await(server::notListening, HEAL_WITHIN);
       if (!notListening.isEmpty()) {
         return notStarted(server, notListening);
       }
-      return mode == Mode.TWO ? judgeTwo(server) : judgeOne(server);
+      return mode == DamagedPart.TWO ? judgeTwo(server) : judgeOne(server);
     } catch (WrongException e) {
-      return new Result.Failed(e.getMessage());
+      return new DamageResult.Failed(e.getMessage());
     }
   }
 
@@ -93,38 +93,39 @@ record DamageCase(int number, Mode mode, Variant base, List<Done> done) {
    * Judges a server that has not started. Only damage to a shared file may prevent a start, and the
    * server must name this file.
    */
-  private Result notStarted(DamagedServer server, String why) throws IOException {
+  private DamageResult notStarted(DamagedServer server, String why) throws IOException {
     String printed = server.printed();
-    if (mode == Mode.PROCESS && server.hasEnded() && server.exitCode() == 1) {
+    if (mode == DamagedPart.PROCESS && server.hasEnded() && server.exitCode() == 1) {
       String name = done.getFirst().target().path().getFileName().toString();
       boolean named = printed.contains(name);
       return named
-          ? new Result.Refused("does not start, and names " + name)
-          : new Result.Failed("does not start, and does not name " + name + ": " + tail(printed));
+          ? new DamageResult.Refused("does not start, and names " + name)
+          : new DamageResult.Failed(
+              "does not start, and does not name " + name + ": " + tail(printed));
     }
-    return new Result.Failed("does not start: " + why + ": " + tail(printed));
+    return new DamageResult.Failed("does not start: " + why + ": " + tail(printed));
   }
 
   private static String tail(String printed) {
     return printed.substring(Math.max(0, printed.length() - 600)).strip();
   }
 
-  private Result judgeOne(DamagedServer server) throws IOException, InterruptedException {
+  private DamageResult judgeOne(DamagedServer server) throws IOException, InterruptedException {
     String missing = server.await(server::notReady, HEAL_WITHIN);
     if (!missing.isEmpty()) {
-      return new Result.Failed("not ready: " + missing);
+      return new DamageResult.Failed("not ready: " + missing);
     }
     missing = server.await(() -> notRight(server.api()), HEAL_WITHIN);
     if (!missing.isEmpty()) {
-      return new Result.Failed(missing);
+      return new DamageResult.Failed(missing);
     }
     missing = server.await(server::notWhole, HEAL_WITHIN);
     if (!missing.isEmpty()) {
-      return new Result.Failed("not healed: " + missing);
+      return new DamageResult.Failed("not healed: " + missing);
     }
     Duration healed = server.age();
     String wrong = lastLook(server.api());
-    return wrong.isEmpty() ? new Result.Healed(healed) : new Result.Failed(wrong);
+    return wrong.isEmpty() ? new DamageResult.Healed(healed) : new DamageResult.Failed(wrong);
   }
 
   /**
@@ -179,18 +180,20 @@ record DamageCase(int number, Mode mode, Variant base, List<Done> done) {
     return wrong;
   }
 
-  private Result judgeTwo(DamagedServer server) throws IOException, InterruptedException {
+  private DamageResult judgeTwo(DamagedServer server) throws IOException, InterruptedException {
     String notReady = server.await(server::notReady, REFUSE_WITHIN);
     String refused = notReady.isEmpty() ? "" : "not ready: " + notReady;
     for (Expected.Shown shown : look(server.api())) {
       switch (shown) {
         case Expected.Shown.Wrong wrong -> {
-          return new Result.Failed((notReady.isEmpty() ? "ready, and " : "") + wrong.what());
+          return new DamageResult.Failed((notReady.isEmpty() ? "ready, and " : "") + wrong.what());
         }
         case Expected.Shown.Refused word -> refused = word.word();
         case Expected.Shown.Right _ -> {}
       }
     }
-    return refused.isEmpty() ? new Result.Healed(server.age()) : new Result.Refused(refused);
+    return refused.isEmpty()
+        ? new DamageResult.Healed(server.age())
+        : new DamageResult.Refused(refused);
   }
 }

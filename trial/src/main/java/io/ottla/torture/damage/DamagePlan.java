@@ -1,8 +1,8 @@
 package io.ottla.torture.damage;
 
 import io.ottla.torture.damage.BaseDeployment.Variant;
+import io.ottla.torture.damage.DamageCase.DamagedPart;
 import io.ottla.torture.damage.DamageCase.Done;
-import io.ottla.torture.damage.DamageCase.Mode;
 import io.ottla.torture.run.Trees;
 import io.ottla.torture.run.Workspace;
 import java.io.IOException;
@@ -51,12 +51,12 @@ final class DamagePlan {
   DamageCase next() throws IOException {
     int chance = random.nextInt(20);
     if (chance < 2) {
-      return make(Mode.PROCESS, base.whole(), List.of(0));
+      return make(DamagedPart.PROCESS, base.whole(), List.of(0));
     }
     if (chance < 5) {
       int first = random.nextInt(BROKERS);
       int second = (first + 1 + random.nextInt(BROKERS - 1)) % BROKERS;
-      return make(Mode.TWO, base.whole(), List.of(first + 1, second + 1));
+      return make(DamagedPart.TWO, base.whole(), List.of(first + 1, second + 1));
     }
     boolean lagging = chance < 12;
     Variant variant = lagging ? base.lagging() : base.whole();
@@ -64,16 +64,17 @@ final class DamagePlan {
     while (broker == variant.laggard()) {
       broker = 1 + random.nextInt(BROKERS);
     }
-    return make(lagging ? Mode.LAGGING : Mode.ONE, variant, List.of(broker));
+    return make(lagging ? DamagedPart.LAGGING : DamagedPart.ONE, variant, List.of(broker));
   }
 
-  private DamageCase make(Mode mode, Variant variant, List<Integer> brokers) throws IOException {
+  private DamageCase make(DamagedPart mode, Variant variant, List<Integer> brokers)
+      throws IOException {
     DamageCase made = new DamageCase(cases++, mode, variant, new ArrayList<>());
     Path data = made.directory(workspace).resolve("data");
     Trees.copy(variant.data(), data);
     DamageTargets targets = new DamageTargets(data, BaseDeployment.CLUSTER);
     List<DamageTarget> all =
-        mode == Mode.PROCESS ? targets.ofTheProcess() : targets.ofBroker(brokers.getFirst());
+        mode == DamagedPart.PROCESS ? targets.ofTheProcess() : targets.ofBroker(brokers.getFirst());
     for (Choice choice : choose(mode, all)) {
       damage(made, data, choice, brokers);
     }
@@ -81,7 +82,7 @@ final class DamagePlan {
   }
 
   /** Chooses the least used damages first; chance decides among equals. */
-  private List<Choice> choose(Mode mode, List<DamageTarget> targets) {
+  private List<Choice> choose(DamagedPart mode, List<DamageTarget> targets) {
     List<Choice> all = new ArrayList<>();
     for (DamageTarget target : targets) {
       for (Damage damage : Damage.values()) {
@@ -99,8 +100,8 @@ final class DamagePlan {
     return independent(mode, all);
   }
 
-  private List<Choice> independent(Mode mode, List<Choice> ordered) {
-    boolean mayBeAlone = mode == Mode.PROCESS || random.nextInt(ALONE_ONE_IN) == 0;
+  private List<Choice> independent(DamagedPart mode, List<Choice> ordered) {
+    boolean mayBeAlone = mode == DamagedPart.PROCESS || random.nextInt(ALONE_ONE_IN) == 0;
     List<Choice> chosen = new ArrayList<>();
     Set<String> scopes = new HashSet<>();
     Set<String> kinds = new HashSet<>();
@@ -122,7 +123,7 @@ final class DamagePlan {
     return chosen;
   }
 
-  private static String key(Mode mode, DamageTarget target, Damage damage) {
+  private static String key(DamagedPart mode, DamageTarget target, Damage damage) {
     return mode + " " + target.kind() + " " + damage;
   }
 

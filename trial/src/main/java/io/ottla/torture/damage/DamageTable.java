@@ -1,8 +1,8 @@
 package io.ottla.torture.damage;
 
+import io.ottla.torture.damage.DamageCase.DamageResult;
+import io.ottla.torture.damage.DamageCase.DamagedPart;
 import io.ottla.torture.damage.DamageCase.Done;
-import io.ottla.torture.damage.DamageCase.Mode;
-import io.ottla.torture.damage.DamageCase.Result;
 import io.ottla.torture.run.Run;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,18 +18,18 @@ final class DamageTable {
   private int total;
 
   /** Adds the result of a case; {@code blamed} are those of its damages that failed. */
-  void add(DamageCase done, Result result, List<Done> blamed) {
+  void add(DamageCase done, DamageResult result, List<Done> blamed) {
     for (Done one : done.done()) {
-      int column = blamed.contains(one) ? 2 : result instanceof Result.Refused ? 1 : 0;
+      int column = blamed.contains(one) ? 2 : result instanceof DamageResult.Refused ? 1 : 0;
       rows.computeIfAbsent(row(done.mode(), one), _ -> new int[3])[column]++;
       total++;
     }
-    if (result instanceof Result.Healed well) {
+    if (result instanceof DamageResult.Healed well) {
       healed.add(well.time());
     }
   }
 
-  private static String row(Mode mode, Done done) {
+  private static String row(DamagedPart mode, Done done) {
     return "%-24s  %-22s  %-14s"
         .formatted(
             mode.title(),

@@ -68,7 +68,7 @@ final class DamagedServer implements AutoCloseable {
 
   /** A condition to wait for. */
   @FunctionalInterface
-  interface Condition {
+  interface Awaited {
     /** Returns what is missing; empty if nothing is. */
     String missing() throws IOException, InterruptedException;
   }
@@ -77,7 +77,7 @@ final class DamagedServer implements AutoCloseable {
    * Waits until a condition is met, and then returns an empty text. Returns the reason if the
    * server ends or the time is over before.
    */
-  String await(Condition condition, Duration untilAge) throws InterruptedException {
+  String await(Awaited condition, Duration untilAge) throws InterruptedException {
     while (true) {
       String missing;
       try {

@@ -10,10 +10,10 @@ import java.util.SplittableRandom;
  * @param title the name in a report, such as "deep bodies"
  * @param step misuses the server once, with bounded time and resources
  */
-record Abuse(String title, Step step) {
+record Abuse(String title, AbuseStep step) {
   /** The action of an abuse. */
   @FunctionalInterface
-  interface Step {
+  interface AbuseStep {
     /**
      * Misuses the server once.
      *

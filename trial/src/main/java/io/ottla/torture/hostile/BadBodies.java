@@ -44,7 +44,7 @@ final class BadBodies {
    * Returns a step that sends one of some bodies that are made in advance. An attacker on this
    * machine should not take the processors that the server needs.
    */
-  private static Abuse.Step posted(Text text) {
+  private static Abuse.AbuseStep posted(Text text) {
     SplittableRandom maker = new SplittableRandom(MADE);
     List<byte[]> bodies =
         Stream.generate(() -> text.make(maker).getBytes(StandardCharsets.UTF_8))
@@ -76,7 +76,7 @@ final class BadBodies {
     return body.append("\"last\":1}").toString();
   }
 
-  private static Abuse.Step randomBytes() {
+  private static Abuse.AbuseStep randomBytes() {
     byte[] bytes = new byte[MOST_BYTES];
     new SplittableRandom(MADE).nextBytes(bytes);
     return (victim, title, random) ->

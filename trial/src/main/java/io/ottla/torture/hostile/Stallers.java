@@ -40,7 +40,7 @@ final class Stallers {
    * Reads as a new consumer, whom the server remembers for an hour. So there are only some of them,
    * and the later readers are none.
    */
-  private static Abuse.Step asNew(String query, String accept) {
+  private static Abuse.AbuseStep asNew(String query, String accept) {
     return StateMakers.bounded(unread(query, accept), unread(query + "&partition=0", accept));
   }
 
@@ -56,7 +56,7 @@ final class Stallers {
     socket.setSoLinger(true, 0);
   }
 
-  private static Abuse.Step hold(String bytes) {
+  private static Abuse.AbuseStep hold(String bytes) {
     return (victim, _, random) -> {
       try (Socket socket = victim.connect()) {
         socket.getOutputStream().write(bytes.getBytes(StandardCharsets.US_ASCII));
@@ -145,7 +145,7 @@ final class Stallers {
     return "/events?topic=" + victim.topic() + query;
   }
 
-  private static Abuse.Step unread(String query, String accept) {
+  private static Abuse.AbuseStep unread(String query, String accept) {
     return (victim, _, random) -> {
       try (Socket socket = victim.connect()) {
         socket.setReceiveBufferSize(4_096);

@@ -29,12 +29,12 @@ final class StateMakers {
         new Abuse("forged cursors and foreign ids", StateMakers::forge));
   }
 
-  private static Abuse.Step bounded(Abuse.Step step) {
+  private static Abuse.AbuseStep bounded(Abuse.AbuseStep step) {
     return bounded(step, (_, _, _) -> {});
   }
 
   /** Returns a step that leaves state at the server some times, and later does something else. */
-  static Abuse.Step bounded(Abuse.Step step, Abuse.Step later) {
+  static Abuse.AbuseStep bounded(Abuse.AbuseStep step, Abuse.AbuseStep later) {
     AtomicInteger made = new AtomicInteger();
     return (victim, title, random) ->
         (made.getAndIncrement() < MOST_MADE ? step : later).take(victim, title, random);

@@ -3,8 +3,8 @@ package io.ottla.torture.run;
 import io.ottla.access.caller.RateLimits;
 import io.ottla.access.right.Rights;
 import io.ottla.access.right.Role;
-import io.ottla.access.token.RefusedException;
 import io.ottla.access.token.TokenFile;
+import io.ottla.access.token.TokenRefusedException;
 import io.ottla.access.token.Tokens;
 import io.ottla.disk.SystemDisk;
 import java.io.IOException;
@@ -32,7 +32,7 @@ public record ServerTokens(Path file, String user, String limited) {
       Tokens.Created limited =
           tokens.create("limited", Rights.of(Role.OPERATOR), LITTLE, Optional.empty());
       return new ServerTokens(file, user.secret().reveal(), limited.secret().reveal());
-    } catch (RefusedException e) {
+    } catch (TokenRefusedException e) {
       throw new IOException(e);
     }
   }

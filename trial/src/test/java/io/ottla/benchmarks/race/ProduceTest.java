@@ -8,7 +8,7 @@ class ProduceTest {
   /** Kafka's tool prints a second result if the first records do not count. */
   @Test
   void theResultAfterTheWarmUpCounts() {
-    Produce.Result result =
+    Produce.ProduceResult result =
         Produce.read(
             """
             9000 records sent, 1986.535702 records/sec (0.38 MB/sec), 9.10 ms avg latency,\

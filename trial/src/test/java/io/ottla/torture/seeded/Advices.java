@@ -241,7 +241,7 @@ final class Advices {
 
   static final class PartitionZero {
     @Advice.OnMethodExit
-    static void exit(@Advice.Return(readOnly = false) List<PollResult.TopicPartition> owned) {
+    static void exit(@Advice.Return(readOnly = false) List<PollResult.NamedPartition> owned) {
       owned = Mutations.withPartitionZero(owned);
     }
   }

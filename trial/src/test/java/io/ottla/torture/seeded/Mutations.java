@@ -214,16 +214,16 @@ public final class Mutations {
   }
 
   /** Partition 0 is everybody's. */
-  public static List<PollResult.TopicPartition> withPartitionZero(
-      List<PollResult.TopicPartition> owned) {
+  public static List<PollResult.NamedPartition> withPartitionZero(
+      List<PollResult.NamedPartition> owned) {
     if (owned.isEmpty()) {
       return owned;
     }
-    var zero = new PollResult.TopicPartition(owned.getFirst().topic(), 0);
+    var zero = new PollResult.NamedPartition(owned.getFirst().topic(), 0);
     if (owned.contains(zero)) {
       return owned;
     }
-    List<PollResult.TopicPartition> more = new ArrayList<>(owned);
+    List<PollResult.NamedPartition> more = new ArrayList<>(owned);
     more.addFirst(zero);
     fired();
     return more;

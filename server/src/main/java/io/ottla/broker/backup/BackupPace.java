@@ -4,7 +4,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /** Keeps the rate of a backup below a limit, on average over a second. Has one owner. */
-final class Pace {
+final class BackupPace {
   private static final long NANOS_PER_SECOND = TimeUnit.SECONDS.toNanos(1);
 
   private final long bytesPerSecond;
@@ -17,7 +17,7 @@ final class Pace {
    *
    * @param ended ends every wait
    */
-  Pace(long bytesPerSecond, CountDownLatch ended) {
+  BackupPace(long bytesPerSecond, CountDownLatch ended) {
     this.bytesPerSecond = bytesPerSecond;
     this.ended = ended;
   }

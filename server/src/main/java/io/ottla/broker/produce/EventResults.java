@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param timestampMs the time of events that have none of their own
  */
-record ProduceAnswer(
+record EventResults(
     Topic topic,
     Shares shares,
     List<Share> sent,

@@ -11,10 +11,10 @@ import org.apache.kafka.common.protocol.Readable;
  *
  * @param correlationId the number that the answer repeats
  */
-public record RequestHead(short apiKey, short version, int correlationId) {
+public record FrameHead(short apiKey, short version, int correlationId) {
   /** Returns the head of a request, whose position stays as it is. */
-  public static RequestHead of(ByteBuffer request) {
-    return new RequestHead(request.getShort(0), request.getShort(2), request.getInt(4));
+  public static FrameHead of(ByteBuffer request) {
+    return new FrameHead(request.getShort(0), request.getShort(2), request.getInt(4));
   }
 
   /**

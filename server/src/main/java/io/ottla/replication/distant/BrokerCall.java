@@ -10,7 +10,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
  * The calls between brokers on different machines. Each has a kind of frame, which the request and
  * its answer share. Ratis' messages travel in their own form.
  */
-enum Call {
+enum BrokerCall {
   /** A candidate asks for a vote: Ratis' request and reply. */
   VOTE(2),
   /** A leader hands over: Ratis' request and reply. */
@@ -45,12 +45,12 @@ enum Call {
 
   private final int kind;
 
-  Call(int kind) {
+  BrokerCall(int kind) {
     this.kind = kind;
   }
 
-  static Call of(Frame frame) throws IOException {
-    for (Call call : values()) {
+  static BrokerCall of(Frame frame) throws IOException {
+    for (BrokerCall call : values()) {
       if (call.kind == frame.kind()) {
         return call;
       }

@@ -9,7 +9,7 @@ import java.time.Duration;
  * A request as it was received. Its memory counts until it is closed, which its owner does once the
  * request is answered. One owner at a time.
  */
-public final class Frame implements AutoCloseable {
+public final class RequestFrame implements AutoCloseable {
   /** A connection may hold this much without asking. */
   private static final int FREE_BYTES = 64 * 1024;
 
@@ -20,7 +20,7 @@ public final class Frame implements AutoCloseable {
   private long takenBytes;
   private ByteBuffer bytes = ByteBuffer.allocate(0);
 
-  Frame(MemoryShare memory) {
+  RequestFrame(MemoryShare memory) {
     this.memory = memory;
   }
 

@@ -9,10 +9,10 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import org.junit.jupiter.api.Test;
 
-class RefusalsTest {
+class RefusalLogTest {
   @Test
   void eachKindOfFailureIsWarnedOfOnceThoughThePeerComesBack() throws IOException {
-    Refusals refusals = new Refusals();
+    RefusalLog refusals = new RefusalLog();
     try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         Socket peer = new Socket(server.getInetAddress(), server.getLocalPort())) {
       assertThat(refusals.add(peer, new IOException("expired"))).isTrue();

@@ -4,7 +4,7 @@ import java.util.Optional;
 import java.util.UUID;
 
 /** A snapshot of the existing topics, for one decision. Immutable. */
-public interface Topics {
+public interface ExistingTopics {
   /** Returns the topic with this name. */
   Optional<TopicLayout> named(String name);
 

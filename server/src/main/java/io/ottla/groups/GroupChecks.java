@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /** Checks of a request against the group's protocol, members, ownerships and size. Stateless. */
-final class Refusals {
-  private Refusals() {}
+final class GroupChecks {
+  private GroupChecks() {}
 
   static Optional<GroupRefusal> pollRefusal(
       Group group, Optional<Member> known, GroupRequest.Poll request) {

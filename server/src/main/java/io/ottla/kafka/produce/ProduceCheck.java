@@ -22,7 +22,7 @@ import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Checks the partitions of one request and their batches. Used by the request's thread. */
-final class PartitionCheck {
+final class ProduceCheck {
   /** The first version that names topics by their ids. */
   private static final short TOPIC_IDS = 13;
 
@@ -36,7 +36,7 @@ final class PartitionCheck {
   /** The topic whose partitions are checked, or the reason why none of them can be written to. */
   private Answer<Topic> topic = Answer.refused(RefusalCode.TOPIC_NOT_FOUND, "no topic is named");
 
-  PartitionCheck(Call<ProduceRequestData> call) {
+  ProduceCheck(Call<ProduceRequestData> call) {
     this.seat = call.seat();
     this.append = call.useCases().appendBatches(call.rights());
     this.version = call.version();

@@ -14,7 +14,7 @@ import tools.jackson.databind.node.ObjectNode;
  * Publishes batches one after the other. Sends events again unless they are certainly appended. One
  * owner at a time.
  */
-final class Producer {
+final class TourProducer {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final long RETRY_NANOS = Duration.ofMillis(50).toNanos();
 
@@ -24,7 +24,7 @@ final class Producer {
   private int attempts;
   private int placesPromisedTwice;
 
-  Producer(Target target, Ledger ledger) {
+  TourProducer(Target target, Ledger ledger) {
     this.target = target;
     this.ledger = ledger;
   }

@@ -12,12 +12,12 @@ import java.util.List;
 import java.util.Map;
 
 /** The answers to requests that no handler can answer. Stateless. */
-final class Refusals {
+final class RequestRefusals {
   private static final int MAX_PRINTED_CHARS = 200;
   private static final Problem STARTING =
       new Problem(503, "not_ready", true, "The server is starting.", Map.of());
 
-  private Refusals() {}
+  private RequestRefusals() {}
 
   /**
    * Returns the answer for a problem. Nothing is appended before the handler has begun, nor when

@@ -5,7 +5,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /** A limit of bytes per second that several threads share. Thread-safe. */
-final class Pace {
+final class CopyPace {
   private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final long bytesPerSecond;
@@ -13,7 +13,7 @@ final class Pace {
   /** The time at which everything that was let through so far is paid for. */
   private final AtomicLong freeAtNanos = new AtomicLong(System.nanoTime());
 
-  Pace(long bytesPerSecond) {
+  CopyPace(long bytesPerSecond) {
     this.bytesPerSecond = bytesPerSecond;
   }
 

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  * @param first the index of its first entry
  * @param last the index of its last entry, -1 for an open file
  */
-record Segment(Path path, long first, long last) {
+record JournalFile(Path path, long first, long last) {
   private static final Pattern NAME =
       Pattern.compile("log_(?:inprogress_(\\d{1,18})(?:\\..*)?|(\\d{1,18})-(\\d{1,18}))");
 
@@ -35,8 +35,8 @@ record Segment(Path path, long first, long last) {
   /**
    * Returns the journal's files in the order of their entries, without open files that are empty.
    */
-  static List<Segment> list(Disk disk, Path journal) throws IOException {
-    List<Segment> segments = new ArrayList<>();
+  static List<JournalFile> list(Disk disk, Path journal) throws IOException {
+    List<JournalFile> segments = new ArrayList<>();
     for (Path path : disk.list(journal)) {
       Matcher name = NAME.matcher(path.getFileName().toString());
       if (!name.matches()) {
@@ -44,12 +44,12 @@ record Segment(Path path, long first, long last) {
       }
       if (name.group(1) == null) {
         segments.add(
-            new Segment(path, Long.parseLong(name.group(2)), Long.parseLong(name.group(3))));
+            new JournalFile(path, Long.parseLong(name.group(2)), Long.parseLong(name.group(3))));
       } else if (disk.sizeBytes(path) > 0) {
-        segments.add(new Segment(path, Long.parseLong(name.group(1)), -1));
+        segments.add(new JournalFile(path, Long.parseLong(name.group(1)), -1));
       }
     }
-    segments.sort(Comparator.comparingLong(Segment::first));
+    segments.sort(Comparator.comparingLong(JournalFile::first));
     return segments;
   }
 }

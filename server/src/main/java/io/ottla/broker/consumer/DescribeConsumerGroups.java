@@ -34,11 +34,11 @@ import java.util.OptionalLong;
 import java.util.function.Function;
 
 /** Describes consumer groups as their coordinators have recorded them. Thread-safe. */
-public final class DescribeGroups {
+public final class DescribeConsumerGroups {
   private final TopicDirectory directory;
   private final GroupCoordinators coordinators;
 
-  public DescribeGroups(TopicDirectory directory, GroupCoordinators coordinators) {
+  public DescribeConsumerGroups(TopicDirectory directory, GroupCoordinators coordinators) {
     this.directory = directory;
     this.coordinators = coordinators;
   }
@@ -137,12 +137,12 @@ public final class DescribeGroups {
   private GroupDescription describe(
       ServingCluster cluster, GroupPositions seen, List<PartitionProgress> progress) {
     Group group = seen.group();
-    Map<PollResult.TopicPartition, OptionalLong> owners = owners(cluster, group);
+    Map<PollResult.NamedPartition, OptionalLong> owners = owners(cluster, group);
     List<OwnedPartition> partitions =
         progress.stream()
             .map(
                 row -> {
-                  var name = new PollResult.TopicPartition(row.topic(), row.partition());
+                  var name = new PollResult.NamedPartition(row.topic(), row.partition());
                   return new OwnedPartition(row, owners.getOrDefault(name, OptionalLong.empty()));
                 })
             .toList();
@@ -186,9 +186,9 @@ public final class DescribeGroups {
         PollAnswers.names(membership.revoking()));
   }
 
-  private static Map<PollResult.TopicPartition, OptionalLong> owners(
+  private static Map<PollResult.NamedPartition, OptionalLong> owners(
       ServingCluster cluster, Group group) {
-    Map<PollResult.TopicPartition, OptionalLong> owners = new HashMap<>();
+    Map<PollResult.NamedPartition, OptionalLong> owners = new HashMap<>();
     for (Member member : group.members().values()) {
       member
           .owned()
@@ -198,7 +198,7 @@ public final class DescribeGroups {
                 Optional<Topic> topic = cluster.view().topic(partition.topicId());
                 if (topic.isPresent()) {
                   owners.put(
-                      new PollResult.TopicPartition(topic.get().name(), partition.partition()),
+                      new PollResult.NamedPartition(topic.get().name(), partition.partition()),
                       consumerId(member));
                 }
               });

@@ -2,9 +2,9 @@ package io.ottla.broker.poll;
 
 /** The caller that waits for an answer. */
 @FunctionalInterface
-public interface Caller {
+public interface WaitingClient {
   /** A caller that never goes away. */
-  Caller PATIENT = _ -> {};
+  WaitingClient PATIENT = _ -> {};
 
   /**
    * Registers {@code end} to run, on another thread, if the caller goes away before it is answered.

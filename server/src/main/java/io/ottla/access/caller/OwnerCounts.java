@@ -8,7 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
  *
  * @param <K> the owners, compared by {@code equals}
  */
-public final class Shares<K> {
+public final class OwnerCounts<K> {
   private final ConcurrentHashMap<K, Integer> taken = new ConcurrentHashMap<>();
 
   /**

@@ -9,8 +9,8 @@ import org.slf4j.LoggerFactory;
  * Records whether any copy of an identity file has the right content. A copy that cannot be written
  * does not prevent service while another copy is right. An instance has one owner.
  */
-final class Restored {
-  private static final Logger LOG = LoggerFactory.getLogger(Restored.class);
+final class CopyMending {
+  private static final Logger LOG = LoggerFactory.getLogger(CopyMending.class);
 
   private boolean anyHolds;
   private @Nullable IOException failure;

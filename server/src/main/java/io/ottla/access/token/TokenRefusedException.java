@@ -1,11 +1,11 @@
 package io.ottla.access.token;
 
 /** A change of the tokens that was refused. Its message is for the person who asked for it. */
-public final class RefusedException extends Exception {
+public final class TokenRefusedException extends Exception {
   private static final long serialVersionUID = 1;
 
   /** Creates an exception with a sentence that says what to do. */
-  public RefusedException(String message) {
+  public TokenRefusedException(String message) {
     super(message);
   }
 }

@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * What a producer of 1,000 records a second notices of an outage: a broker that is lost, or a
  * restart of all.
  */
-final class Outage implements Scenario {
+final class OutageRace implements RaceScenario {
   private static final int PER_SECOND = 1_000;
   private static final int SECONDS = 25;
   private static final int PARTITIONS = 3;
@@ -29,7 +29,7 @@ final class Outage implements Scenario {
    * @param all whether all brokers are stopped in an orderly way and started again; otherwise one
    *     is killed, each in its turn
    */
-  Outage(String name, boolean all) {
+  OutageRace(String name, boolean all) {
     this.name = name;
     this.all = all;
   }
@@ -51,7 +51,7 @@ final class Outage implements Scenario {
     CompletableFuture<Void> outage = new CompletableFuture<>();
     Produce load = new Produce(200, null, PER_SECOND, 0, 0);
 
-    Produce.Result result =
+    Produce.ProduceResult result =
         track
             .produce(
                 entrant,
@@ -81,11 +81,11 @@ final class Outage implements Scenario {
   }
 
   /** A step that can fail. */
-  private interface Step {
+  private interface OutageStep {
     void run() throws IOException, InterruptedException;
   }
 
-  private static void complete(CompletableFuture<Void> done, Step step) {
+  private static void complete(CompletableFuture<Void> done, OutageStep step) {
     try {
       step.run();
       done.complete(null);

@@ -3,14 +3,14 @@ package io.ottla.kafka.request;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /** What becomes of a request. */
-public sealed interface Reply {
+public sealed interface Response {
   /**
    * The answer.
    *
    * @param written called once, when the answer has been written or will never be. The bytes that
    *     the answer refers to may be used again from then on
    */
-  record Ready(ApiMessage body, Runnable written) implements Reply {
+  record Ready(ApiMessage body, Runnable written) implements Response {
     /** Creates an answer that refers to no bytes that are used again. */
     public Ready(ApiMessage body) {
       this(body, () -> {});
@@ -25,7 +25,7 @@ public sealed interface Reply {
    * @param endWait ends a wait that the answer can do without. Any thread may call it, at any time
    *     and more than once; it does not block
    */
-  record Pending(Later answer, Runnable endWait) implements Reply {
+  record Pending(Later answer, Runnable endWait) implements Response {
     /** Creates an answer that cannot come any sooner. */
     public Pending(Later answer) {
       this(answer, () -> {});
@@ -33,22 +33,22 @@ public sealed interface Reply {
   }
 
   /** The answer, behind which the connection is closed, so that the client asks another broker. */
-  record Last(ApiMessage body) implements Reply {}
+  record Last(ApiMessage body) implements Response {}
 
   /** No answer, as the client has asked for none. */
-  record Nothing() implements Reply {}
+  record Nothing() implements Response {}
 
   /**
    * The connection is closed, since the client would misunderstand any answer.
    *
    * @param reason the reason, for the log
    */
-  record Close(String reason) implements Reply {}
+  record Close(String reason) implements Response {}
 
   /** An answer that another thread waits for. */
   @FunctionalInterface
   interface Later {
     /** Waits for the answer: {@link Ready}, {@link Nothing} or {@link Close}. Called once. */
-    Reply await() throws InterruptedException;
+    Response await() throws InterruptedException;
   }
 }

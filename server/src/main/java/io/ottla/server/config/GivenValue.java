@@ -10,11 +10,11 @@ import java.util.List;
  * @param subject the beginning of a message about the value, which names the place and the setting
  * @param directory the directory at which relative paths begin
  */
-record Given(String origin, String subject, List<String> texts, Path directory) {
+record GivenValue(String origin, String subject, List<String> texts, Path directory) {
   private static final Path WORKING_DIRECTORY = Path.of("");
 
   /** Returns a value from the command line or the environment. */
-  static Given outsideOfFiles(String name, List<String> texts) {
-    return new Given(name, name, texts, WORKING_DIRECTORY);
+  static GivenValue outsideOfFiles(String name, List<String> texts) {
+    return new GivenValue(name, name, texts, WORKING_DIRECTORY);
   }
 }

@@ -21,13 +21,13 @@ import java.util.UUID;
  * @param sizeBytes the size of all batches
  * @param damaged the offsets that could not be read
  */
-record Piece(
+record SearchedBatches(
     List<RecordBatch> batches, long fromOffset, long sizeBytes, List<DamagedOffsets> damaged) {
   /** The number of bytes that one read asks for. */
   private static final int READ_BYTES = 256 * 1024;
 
   /** The partition of which pieces are read. */
-  record Source(PartitionReader reader, UUID topicId, int partition) {
+  record SearchedPartition(PartitionReader reader, UUID topicId, int partition) {
     /** Returns the offsets that the partition has now. */
     Range range() throws IOException {
       return reader
@@ -49,7 +49,8 @@ record Piece(
    * @return empty if there are more bytes than that
    * @throws IOException if the replica cannot answer now
    */
-  static Optional<Piece> read(Source source, long fromOffset, long nextOffset, int mostBytes)
+  static Optional<SearchedBatches> read(
+      SearchedPartition source, long fromOffset, long nextOffset, int mostBytes)
       throws IOException {
     List<RecordBatch> batches = new ArrayList<>();
     List<DamagedOffsets> damaged = new ArrayList<>();
@@ -76,11 +77,12 @@ record Piece(
         at = range.nextOffset();
       }
     }
-    return Optional.of(new Piece(batches, first, sizeBytes, damaged));
+    return Optional.of(new SearchedBatches(batches, first, sizeBytes, damaged));
   }
 
   /** Reads on at an offset, or at the first one that is left if that was deleted meanwhile. */
-  private static Iterable<RecordBatch> batchesFrom(Source source, long offset) throws IOException {
+  private static Iterable<RecordBatch> batchesFrom(SearchedPartition source, long offset)
+      throws IOException {
     long from = Math.max(offset, source.range().startOffset());
     return switch (source.reader.read(source.topicId, source.partition, from, READ_BYTES)) {
       case PartitionRead.Batches read when read.bytes().hasRemaining() ->
@@ -90,7 +92,7 @@ record Piece(
   }
 
   /** Returns the damage that holds the offset; all up to {@code nextOffset} if it is not known. */
-  private static DamagedOffsets damageAt(Source source, long offset, long nextOffset) {
+  private static DamagedOffsets damageAt(SearchedPartition source, long offset, long nextOffset) {
     return source
         .reader
         .damageAt(source.topicId, source.partition, offset)

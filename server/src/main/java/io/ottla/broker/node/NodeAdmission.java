@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
  * The time before a node belongs to a deployment. If a server with clusters is among the nodes, the
  * others copy their brokers from it meanwhile. One owner.
  */
-final class Admission {
-  private static final Logger LOG = LoggerFactory.getLogger(Admission.class);
+final class NodeAdmission {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeAdmission.class);
   private static final Duration CONNECT_LIMIT = Duration.ofSeconds(2);
   private static final long PAUSE_MILLIS = 50;
   private static final long FIRST_COMPLAINT_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -34,7 +34,8 @@ final class Admission {
   private final NodeWatch watch;
   private final PeerServer server;
 
-  Admission(NodeConfig config, NodeFiles files, Growth growth, NodeWatch watch, PeerServer server) {
+  NodeAdmission(
+      NodeConfig config, NodeFiles files, Growth growth, NodeWatch watch, PeerServer server) {
     this.config = config;
     this.files = files;
     this.growth = growth;
@@ -59,7 +60,7 @@ final class Admission {
       if (stopping.getAsBoolean()) {
         throw new IOException("stopped before the node belonged to a deployment");
       }
-      Founding.Step step = founding.step(file, watch.words());
+      Founding.FoundingStep step = founding.step(file, watch.words());
       file = step.file();
       String what = file.hasDeployment() ? step.waitsFor() : step.waitsFor() + watch.whySilent();
       waitsFor.accept(what);

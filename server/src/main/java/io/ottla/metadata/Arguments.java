@@ -1,8 +1,8 @@
 package io.ottla.metadata;
 
 /** Checks of a caller's arguments. A failed check is a bug of the caller. */
-final class Range {
-  private Range() {}
+final class Arguments {
+  private Arguments() {}
 
   /** Throws if the value is not in [{@code lowest}, {@code highest}]. */
   static void check(String what, long value, long lowest, long highest) {

@@ -3,10 +3,10 @@ package io.ottla.peer;
 import java.io.IOException;
 
 /** Signals that the other node has answered that it cannot or will not do what was asked. */
-public final class RefusedException extends IOException {
+public final class CallRefusedException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  RefusedException(String reason) {
+  CallRefusedException(String reason) {
     super(reason);
   }
 }

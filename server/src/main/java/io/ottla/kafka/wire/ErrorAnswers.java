@@ -13,8 +13,8 @@ import org.apache.kafka.common.requests.AbstractResponse;
  * Refuses requests without their handlers. Each API has the places of errors elsewhere in its
  * answers, which Kafka's library knows. This is the only class that knows that part of it.
  */
-public final class Refusals {
-  private Refusals() {}
+public final class ErrorAnswers {
+  private ErrorAnswers() {}
 
   /**
    * Returns the answer to a valid request with one error for everything in it.
@@ -25,7 +25,7 @@ public final class Refusals {
   public static Optional<ApiMessage> answer(
       ApiKeys key, short version, ByteBuffer request, Errors error) {
     ByteBufferAccessor in = new ByteBufferAccessor(request.duplicate().rewind());
-    RequestHead.of(request).readClientId(key, in);
+    FrameHead.of(request).readClientId(key, in);
     AbstractResponse answer =
         AbstractRequest.parseRequest(key, version, in).request.getErrorResponse(error.exception());
     return Optional.ofNullable(answer).map(AbstractResponse::data);

@@ -13,28 +13,28 @@ import org.slf4j.LoggerFactory;
  * Warns of refused peers, once a minute for each address and kind of failure. A refused peer comes
  * back many times a second. Thread-safe.
  */
-final class Refusals {
-  private static final Logger LOG = LoggerFactory.getLogger(Refusals.class);
+final class RefusalLog {
+  private static final Logger LOG = LoggerFactory.getLogger(RefusalLog.class);
   private static final long WARN_EVERY_NANOS = Duration.ofMinutes(1).toNanos();
   private static final int MOST_KINDS = 1_000;
 
   /** The times of the last warnings; the oldest go first. Guarded by itself. */
-  private final Map<Kind, Long> warned =
+  private final Map<RefusalKind, Long> warned =
       new LinkedHashMap<>() {
         private static final long serialVersionUID = 1;
 
         @Override
-        protected boolean removeEldestEntry(Map.Entry<Kind, Long> eldest) {
+        protected boolean removeEldestEntry(Map.Entry<RefusalKind, Long> eldest) {
           return size() > MOST_KINDS;
         }
       };
 
-  private record Kind(InetAddress from, Class<?> failure) {}
+  private record RefusalKind(InetAddress from, Class<?> failure) {}
 
   /** Notes a refusal. Returns whether it was worth a warning. */
   boolean add(Socket peer, IOException failure) {
     long now = System.nanoTime();
-    Kind kind = new Kind(peer.getInetAddress(), failure.getClass());
+    RefusalKind kind = new RefusalKind(peer.getInetAddress(), failure.getClass());
     synchronized (warned) {
       Long last = warned.get(kind);
       if (last != null && now - last < WARN_EVERY_NANOS) {
