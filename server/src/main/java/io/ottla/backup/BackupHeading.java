@@ -1,8 +1,5 @@
 package io.ottla.backup;
 
-import static com.fasterxml.jackson.annotation.OptBoolean.TRUE;
-
-import com.fasterxml.jackson.annotation.JacksonInject;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -84,7 +81,7 @@ public record BackupHeading(
       String compression,
       String cleanupPolicy,
       int maxRecordBytes,
-      @JacksonInject(value = BackupJson.OWN_TIMES, useInput = TRUE) String timestampType,
+      String timestampType,
       List<BackedUpRange> partitions) {
     public BackedUpTopic {
       partitions = List.copyOf(partitions);

@@ -3,7 +3,6 @@ package io.ottla.backup;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.databind.DeserializationFeature;
-import tools.jackson.databind.InjectableValues;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.PropertyNamingStrategies;
 import tools.jackson.databind.json.JsonMapper;
@@ -13,12 +12,9 @@ import tools.jackson.databind.json.JsonMapper;
  * is an error, since only another version of the format may have it. Thread-safe.
  */
 final class BackupJson {
-  /** The name of the value that topics get if an older backup does not say what their times are. */
-  static final String OWN_TIMES = "own times";
 
   private static final JsonMapper JSON =
       JsonMapper.builder()
-          .injectableValues(new InjectableValues.Std().addValue(OWN_TIMES, "create_time"))
           .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
           .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
           .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)

@@ -30,7 +30,6 @@ import java.util.List;
  */
 public record LogCheckpoint(
     long startOffset, long endOffset, List<SegmentSummary> segments, List<EpochStart> epochs) {
-  private static final int FIRST_VERSION = 1;
   private static final int VERSION = 2;
 
   public LogCheckpoint {
@@ -84,7 +83,7 @@ public record LogCheckpoint(
 
   public static LogCheckpoint readFrom(DataInput in) throws IOException {
     int version = in.readUnsignedByte();
-    if (version < FIRST_VERSION || version > VERSION) {
+    if (version != VERSION) {
       throw new IOException("log checkpoint of unknown version " + version);
     }
     long startOffset = in.readLong();
@@ -92,7 +91,7 @@ public record LogCheckpoint(
     int segmentCount = in.readInt();
     List<SegmentSummary> segments = new ArrayList<>();
     for (int i = 0; i < segmentCount; i++) {
-      segments.add(readSegment(in, version));
+      segments.add(readSegment(in));
     }
     int epochCount = in.readInt();
     List<EpochStart> epochs = new ArrayList<>();
@@ -102,13 +101,13 @@ public record LogCheckpoint(
     return new LogCheckpoint(startOffset, endOffset, segments, epochs);
   }
 
-  private static SegmentSummary readSegment(DataInput in, int version) throws IOException {
+  private static SegmentSummary readSegment(DataInput in) throws IOException {
     long baseOffset = in.readLong();
     long sizeBytes = in.readLong();
     long lastAppendTimeMs = in.readLong();
     long maxTimestampMs = in.readLong();
     long firstAppendTimeMs = in.readLong();
-    int compactions = version == FIRST_VERSION ? 0 : in.readInt();
+    int compactions = in.readInt();
     return new SegmentSummary(
         baseOffset, compactions, sizeBytes, lastAppendTimeMs, maxTimestampMs, firstAppendTimeMs);
   }

@@ -12,7 +12,6 @@ import io.ottla.metadata.MetadataCommand.ForgetConsumer;
 import io.ottla.metadata.MetadataCommand.InitializeCluster;
 import io.ottla.metadata.MetadataCommand.RegisterConsumer;
 import io.ottla.metadata.MetadataCommand.RegisterProducer;
-import io.ottla.metadata.MetadataCommand.RestoreTopics;
 import io.ottla.metadata.MetadataCommand.SkipIds;
 import io.ottla.replication.group.Entry;
 import io.ottla.replication.group.ReplicatedState;
@@ -111,7 +110,7 @@ public final class ClusterMetadata implements ReplicatedState {
           new Transition(
               view.restoring(abandon.topicId()).isPresent() ? view.withRestoring(List.of()) : view,
               new MetadataResult.RestoreAbandoned());
-      case RestoreTopics restore -> restoreTopics(view, restore.topics());
+
       case MetadataCommand.PutTopics put -> putTopics(view, put.topics());
       case SkipIds skip ->
           new Transition(

@@ -1,8 +1,5 @@
 package io.ottla.metadata;
 
-import static com.fasterxml.jackson.annotation.OptBoolean.TRUE;
-
-import com.fasterxml.jackson.annotation.JacksonInject;
 import java.util.List;
 import java.util.Optional;
 
@@ -25,6 +22,5 @@ record ClusterState(
     List<Topic> topics,
     List<Consumer> consumers,
     List<Producer> producers,
-    @JacksonInject(value = MetadataCodec.NO_ELEMENTS, useInput = TRUE) List<Topic> restoring,
-    @JacksonInject(value = MetadataCodec.NO_DELETIONS, useInput = TRUE)
-        List<DeletedTopic> deletedTopics) {}
+    List<Topic> restoring,
+    List<DeletedTopic> deletedTopics) {}

@@ -4,12 +4,9 @@ import com.fasterxml.jackson.annotation.JsonValue;
 import io.ottla.log.batch.Compression;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.List;
-import java.util.Map;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.databind.DeserializationFeature;
-import tools.jackson.databind.InjectableValues;
 import tools.jackson.databind.PropertyNamingStrategies;
 import tools.jackson.databind.cfg.EnumFeature;
 import tools.jackson.databind.json.JsonMapper;
@@ -33,21 +30,10 @@ import tools.jackson.databind.json.JsonMapper;
  *
  * Decoding is strict. Another version, an unknown kind or field, a missing or mistyped field, or
  * bytes behind the end cause an {@code IOException}. A replica that skipped such an entry would
- * differ from the others for ever, so it must fail instead. Only fields with {@code @JacksonInject}
- * may be missing.
+ * differ from the others for ever, so it must fail instead.
  */
 public final class MetadataCodec {
   private static final byte VERSION = 1;
-
-  /**
-   * The names of the values that fields get if older entries and checkpoints lack them. A record
-   * can use each name once.
-   */
-  static final String NO_GROUP = "no group";
-
-  static final String NO_ELEMENTS = "no elements";
-  static final String NO_DELETIONS = "no deletions";
-  static final String OWN_TIMES = "own times";
 
   /** Writes and reads a codec by the text that settings use. */
   private interface CompressionText {
@@ -58,17 +44,6 @@ public final class MetadataCodec {
   private static final JsonMapper JSON =
       JsonMapper.builder()
           .addMixIn(Compression.class, CompressionText.class)
-          .injectableValues(
-              new InjectableValues.Std(
-                  Map.of(
-                      NO_GROUP,
-                      Topic.ANY_GROUP,
-                      NO_ELEMENTS,
-                      List.of(),
-                      NO_DELETIONS,
-                      List.of(),
-                      OWN_TIMES,
-                      TimestampType.CREATE_TIME)))
           .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
           .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
           .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)

@@ -1,8 +1,5 @@
 package io.ottla.metadata;
 
-import static com.fasterxml.jackson.annotation.OptBoolean.TRUE;
-
-import com.fasterxml.jackson.annotation.JacksonInject;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.util.List;
@@ -31,7 +28,6 @@ import java.util.UUID;
       name = "allocate_producer_ids",
       value = MetadataCommand.AllocateProducerIds.class),
   @JsonSubTypes.Type(name = "expire_producers", value = MetadataCommand.ExpireProducers.class),
-  @JsonSubTypes.Type(name = "restore_topics", value = MetadataCommand.RestoreTopics.class),
   @JsonSubTypes.Type(name = "begin_restore", value = MetadataCommand.BeginRestore.class),
   @JsonSubTypes.Type(name = "finish_restore", value = MetadataCommand.FinishRestore.class),
   @JsonSubTypes.Type(name = "abandon_restore", value = MetadataCommand.AbandonRestore.class),
@@ -57,12 +53,7 @@ public sealed interface MetadataCommand {
    * @param firstGroup the data group of partition 0, which is {@link ClusterView#firstGroupOf} the
    *     name
    */
-  record CreateTopic(
-      UUID id,
-      String name,
-      int partitions,
-      TopicConfig config,
-      @JacksonInject(value = MetadataCodec.NO_GROUP, useInput = TRUE) int firstGroup)
+  record CreateTopic(UUID id, String name, int partitions, TopicConfig config, int firstGroup)
       implements MetadataCommand {
     /** Creates the command for a name that is new. */
     public CreateTopic(UUID id, String name, int partitions, TopicConfig config) {
@@ -86,11 +77,7 @@ public sealed interface MetadataCommand {
    * @param partitions the new number of partitions, at least the current number
    * @param firstGroup the data group of partition 0, from which those of the new partitions follow
    */
-  record AlterTopic(
-      UUID id,
-      TopicConfig config,
-      int partitions,
-      @JacksonInject(value = MetadataCodec.NO_GROUP, useInput = TRUE) int firstGroup)
+  record AlterTopic(UUID id, TopicConfig config, int partitions, int firstGroup)
       implements MetadataCommand {
     /** Creates a command that leaves the groups of new partitions to the cluster. */
     public AlterTopic(UUID id, TopicConfig config, int partitions) {
@@ -195,13 +182,6 @@ public sealed interface MetadataCommand {
   record AbandonRestore(UUID topicId) implements MetadataCommand {
     public AbandonRestore {
       Objects.requireNonNull(topicId, "topicId");
-    }
-  }
-
-  /** Makes topics visible that were not announced. Only journals of earlier builds have this. */
-  record RestoreTopics(List<Topic> topics) implements MetadataCommand {
-    public RestoreTopics {
-      topics = List.copyOf(topics);
     }
   }
 

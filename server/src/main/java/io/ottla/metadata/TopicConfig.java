@@ -1,8 +1,5 @@
 package io.ottla.metadata;
 
-import static com.fasterxml.jackson.annotation.OptBoolean.TRUE;
-
-import com.fasterxml.jackson.annotation.JacksonInject;
 import io.ottla.log.batch.Compression;
 import java.util.Objects;
 import java.util.Optional;
@@ -26,7 +23,7 @@ public record TopicConfig(
     Compression compression,
     CleanupPolicy cleanupPolicy,
     int maxRecordBytes,
-    @JacksonInject(value = MetadataCodec.OWN_TIMES, useInput = TRUE) TimestampType timestampType) {
+    TimestampType timestampType) {
   public static final double MS_PER_HOUR = 3_600_000;
 
   /** The longest retention that is not for ever: more than a hundred years. */
@@ -109,10 +106,7 @@ public record TopicConfig(
     return Optional.empty();
   }
 
-  /**
-   * Throws {@code IllegalArgumentException} if no topic can have these settings. Journals may hold
-   * topics whose retention is below a millisecond, which earlier builds allowed.
-   */
+  /** Throws {@code IllegalArgumentException} if no topic can have these settings. */
   void check() {
     Arguments.checkRetentionHours(retentionHours);
     Arguments.check("retention bytes", retentionBytes, -1, Long.MAX_VALUE);

@@ -24,15 +24,6 @@ class LogCheckpointTest {
   private static final List<EpochStart> EPOCH_LIST = List.of(new EpochStart(5, 3));
 
   @Test
-  void theFirstVersionStaysReadable() throws IOException {
-    LogCheckpoint read = read("01" + EXTENT + SEGMENT + EPOCHS);
-
-    assertThat(read)
-        .isEqualTo(
-            new LogCheckpoint(3, 20, List.of(new SegmentSummary(2, 0, 400, 7, 8, 6)), EPOCH_LIST));
-  }
-
-  @Test
   void theSecondVersionSaysHowOftenASegmentWasCompacted() throws IOException {
     String hex = "02" + EXTENT + SEGMENT + "00000004" + EPOCHS;
     LogCheckpoint checkpoint =

@@ -96,7 +96,7 @@ class ClusterMetadataRandomTest {
       UUID known = ids.getOrDefault(name, new UUID(0, 0));
       int partitions = 1 + random.nextInt(12);
       return switch (random.nextInt(18)) {
-        case 13, 14 ->
+        case 9, 13, 14 ->
             new MetadataCommand.BeginRestore(
                 List.of(
                     restorable(name, freshId()),
@@ -118,12 +118,6 @@ class ClusterMetadataRandomTest {
         case 8 ->
             new MetadataCommand.ExpireProducers(
                 List.of(identity.idOf(1 + random.nextInt(30)), identity.idOf(random.nextInt(30))));
-        case 9 ->
-            new MetadataCommand.RestoreTopics(
-                List.of(
-                    restorable(
-                        name, random.nextBoolean() ? freshId() : ids.getOrDefault(name, freshId())),
-                    restorable(NAMES.get(random.nextInt(NAMES.size())), freshId())));
         case 10 -> new MetadataCommand.SkipIds(random.nextInt(40), random.nextInt(40));
         default -> new MetadataCommand.RegisterProducer("p-" + name);
       };
@@ -208,7 +202,7 @@ class ClusterMetadataRandomTest {
           }
           yield new MetadataResult.RestoreAbandoned();
         }
-        case MetadataCommand.RestoreTopics restore -> restore(restore.topics());
+
         case MetadataCommand.PutTopics _ -> throw new AssertionError("only a recovery sends it");
         case MetadataCommand.SkipIds skip -> {
           consumers = Math.max(consumers, skip.consumers());

@@ -35,7 +35,6 @@ class MetadataCodecTest {
         new MetadataCommand.ForgetConsumer(1L << 40),
         new MetadataCommand.RegisterProducer("web-1"),
         new MetadataCommand.ExpireProducers(List.of(12L, 1L << 40)),
-        new MetadataCommand.RestoreTopics(List.of(TOPIC)),
         new MetadataCommand.PutTopics(List.of(TOPIC)),
         new MetadataCommand.SkipIds(7, 9),
         new MetadataCommand.AllocateProducerIds(100),
@@ -91,12 +90,6 @@ class MetadataCodecTest {
             "{\"kind\":\"register_producer\",\"name\":\"web-1\"}",
             "{\"kind\":\"expire_producers\",\"ids\":[12,1099511627776]}",
             """
-            {"kind":"restore_topics","topics":[{"id":"00000000-0000-0001-0000-000000000002","name":"liked",\
-            "group_of_partition":[1,2,1],"config":{"retention_hours":0.25,"retention_bytes":1048576,"segment_bytes":4096,\
-            "compression":"zstd","cleanup_policy":"compact","max_record_bytes":1000,\
-            "timestamp_type":"create_time"},"created_at_ms":17}]}\
-            """,
-            """
             {"kind":"put_topics","topics":[{"id":"00000000-0000-0001-0000-000000000002","name":"liked",\
             "group_of_partition":[1,2,1],"config":{"retention_hours":0.25,"retention_bytes":1048576,"segment_bytes":4096,\
             "compression":"zstd","cleanup_policy":"compact","max_record_bytes":1000,"timestamp_type":"create_time"},"created_at_ms":17}]}\
@@ -106,29 +99,6 @@ class MetadataCodecTest {
             "{\"kind\":\"begin_restore\",\"topics\":[]}",
             "{\"kind\":\"finish_restore\",\"topic_ids\":[\"00000000-0000-0001-0000-000000000002\"]}",
             "{\"kind\":\"abandon_restore\",\"topic_id\":\"00000000-0000-0001-0000-000000000002\"}");
-  }
-
-  /** An entry that is applied again must put its partitions where they are. */
-  @Test
-  void entriesAndCheckpointsWithoutLaterFieldsMeanWhatTheyMeant() throws IOException {
-    for (MetadataCommand command :
-        List.of(
-            new MetadataCommand.CreateTopic(ID, "liked", 3, CONFIG),
-            new MetadataCommand.AlterTopic(ID, CONFIG, 4))) {
-      String older =
-          json(command)
-              .replace(",\"first_group\":0", "")
-              .replace(",\"timestamp_type\":\"create_time\"", "");
-      assertThat(older).doesNotContain("first_group", "timestamp_type");
-      assertThat(MetadataCodec.decodeCommand(bytes(1, older))).isEqualTo(command);
-    }
-    String state =
-        """
-        {"applied_index":0,"identity":null,"consumers_registered":0,"producers_registered":0,"partitions_placed":0,\
-        "topics":[],"consumers":[],"producers":[]}\
-        """;
-    assertThat(MetadataCodec.decodeState(bytes(1, state).array()))
-        .isEqualTo(ClusterView.empty().toState());
   }
 
   /** The texts of settings are on disk, whatever their constants are called. */

@@ -208,7 +208,7 @@ class DamagedAndLaggingTest {
   }
 
   @Test
-  void dataOfAnOlderBuildWithoutNotesStarts() throws Exception {
+  void dataWithoutNotesStarts() throws Exception {
     try (TestCluster cluster = lagging(0)) {
       cluster.crashAll();
       for (int id = 1; id <= 3; id++) {

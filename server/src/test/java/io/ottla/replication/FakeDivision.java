@@ -17,7 +17,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -151,7 +150,7 @@ public final class FakeDivision {
 
   /** Lets the replica apply an entry of the current term. */
   public CompletableFuture<Message> apply(long index) {
-    ByteString data = new Envelope(term, -1, 0, OptionalLong.of(0), ByteString.EMPTY).toBytes();
+    ByteString data = new Envelope(term, -1, 0, 0, ByteString.EMPTY).toBytes();
     return replica.applyTransaction(
         TransactionContext.newBuilder()
             .setServerRole(RaftPeerRole.FOLLOWER)

@@ -13,7 +13,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.Random;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.junit.jupiter.api.Test;
@@ -44,9 +43,7 @@ class JournalPrefixTest {
       for (int left = random.nextInt(open ? 0 : 1, 5); left > 0; left--) {
         int index = terms.size();
         byte[] payload = new byte[random.nextInt(40)];
-        out.writeBytes(
-            JournalScanTest.entry(
-                term, index, index - 1L, OptionalLong.of(term * 1_000_003), payload));
+        out.writeBytes(JournalScanTest.entry(term, index, index - 1L, term * 1_000_003, payload));
         terms.add(term);
       }
       out.writeBytes(new byte[open ? random.nextInt(3) * 50 : 0]);

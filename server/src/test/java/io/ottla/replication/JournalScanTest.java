@@ -18,7 +18,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.Random;
 import java.util.zip.CRC32C;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -161,7 +160,7 @@ class JournalScanTest {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     out.writeBytes("RaftLog1".getBytes(StandardCharsets.US_ASCII));
     for (int index = first; index < first + entries; index++) {
-      out.writeBytes(entry(index, index - 1, OptionalLong.of(7), new byte[300]));
+      out.writeBytes(entry(index, index - 1, 7, new byte[300]));
     }
     return out.toByteArray();
   }
@@ -246,12 +245,12 @@ class JournalScanTest {
     assertThat(judge(journal, 20)).isEqualTo(mended);
   }
 
-  private static byte[] entry(long index, long commitIndex, OptionalLong stamp, byte[] payload) {
+  private static byte[] entry(long index, long commitIndex, long stamp, byte[] payload) {
     return entry(1, index, commitIndex, stamp, payload);
   }
 
   /** Returns the bytes of an entry as Ratis writes them. */
-  static byte[] entry(long term, long index, long commitIndex, OptionalLong stamp, byte[] payload) {
+  static byte[] entry(long term, long index, long commitIndex, long stamp, byte[] payload) {
     Envelope envelope = new Envelope(term, commitIndex, 0, stamp, ByteString.copyFrom(payload));
     byte[] entry =
         LogEntryProto.newBuilder()
@@ -277,7 +276,7 @@ class JournalScanTest {
   }
 
   /** A file of entries that were torn within the last one. */
-  private Path torn(int entries, OptionalLong stamp, byte[] lastPayload) throws IOException {
+  private Path torn(int entries, long stamp, byte[] lastPayload) throws IOException {
     Path journal = directory.resolve("torn");
     DISK.deleteTree(journal);
     Files.createDirectories(journal);
@@ -298,37 +297,25 @@ class JournalScanTest {
     for (int entries = 0; entries < 4; entries++) {
       ByteArrayOutputStream payload = new ByteArrayOutputStream();
       payload.writeBytes(new byte[100]);
-      payload.writeBytes(entry(5_000, 4_999, OptionalLong.of(77), new byte[10]));
-      payload.writeBytes(entry(entries + 1, entries, OptionalLong.of(77), new byte[10]));
-      payload.writeBytes(entry(entries + 1, entries, OptionalLong.empty(), new byte[10]));
+      payload.writeBytes(entry(5_000, 4_999, 77, new byte[10]));
+      payload.writeBytes(entry(entries + 1, entries, 77, new byte[10]));
+      payload.writeBytes(new byte[20]);
 
-      Path journal = torn(entries, OptionalLong.of(4711), payload.toByteArray());
+      Path journal = torn(entries, 4711, payload.toByteArray());
 
       assertThat(judge(journal, -1).loss()).as("entries %d", entries).isEmpty();
     }
   }
 
   @Test
-  void entriesOfAnOlderBuildAreStillJudged() throws Exception {
-    Path journal = torn(10, OptionalLong.empty(), new byte[300]);
-    Path file = journal.resolve("log_inprogress_0");
-    assertThat(judge(journal, -1).end().getIndex()).isEqualTo(9);
-    byte[] bytes = Files.readAllBytes(file);
-    bytes[1_000] ^= 1;
-    Files.write(file, bytes);
-
-    assertThat(judge(journal, -1).loss()).isPresent();
-  }
-
-  @Test
   void bytesMadeToLookLikeEntriesEverywhereAreScannedInTime() throws Exception {
     // Each of these begins an entry of 2 MiB with a likely index, and each sum is wrong.
-    byte[] begin = Arrays.copyOf(entry(1, 0, OptionalLong.empty(), new byte[2_000_000]), 16);
+    byte[] begin = Arrays.copyOf(entry(1, 0, 77, new byte[2_000_000]), 16);
     byte[] payload = new byte[3_000_000];
     for (int i = 0; i + begin.length < payload.length; i += begin.length) {
       System.arraycopy(begin, 0, payload, i, begin.length);
     }
-    Path journal = torn(0, OptionalLong.empty(), payload);
+    Path journal = torn(0, 77, payload);
     Path file = journal.resolve("log_inprogress_0");
     byte[] bytes = Files.readAllBytes(file);
     bytes[8] = 0x7f;

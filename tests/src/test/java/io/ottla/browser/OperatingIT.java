@@ -75,7 +75,7 @@ class OperatingIT {
         console
             .served()
             .directory()
-            .resolve("data/c1/broker-2.set-aside-20260102T030405Z-replaced");
+            .resolve("data/c1/broker-2.set-aside-0001-20260102T030405Z-replaced");
     Files.createDirectories(aside);
     Files.write(aside.resolve("old"), new byte[3000]);
 

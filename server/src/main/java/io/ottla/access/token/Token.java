@@ -15,8 +15,7 @@ import java.util.regex.Pattern;
  * @param name the name of its user, unique among the tokens
  * @param hash the SHA-256 of the token's text, 64 hexadecimal digits
  * @param limits what the token's users may use together
- * @param scram the verifiers by which the token is checked without being sent; none for tokens of
- *     older builds
+ * @param scram the verifiers by which the token is checked without being sent
  * @param expiresAt the time from which on the token no longer counts; empty if it never expires
  */
 public record Token(

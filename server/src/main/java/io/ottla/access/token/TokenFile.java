@@ -1,6 +1,5 @@
 package io.ottla.access.token;
 
-import com.fasterxml.jackson.annotation.JsonInclude;
 import io.ottla.access.caller.RateLimits;
 import io.ottla.access.right.Grant;
 import io.ottla.access.right.Rights;
@@ -38,7 +37,7 @@ import tools.jackson.databind.json.JsonMapper;
  *     "id" : "k3F9x2ab",
  *     "name" : "web",
  *     "hash" : "…",                        SHA-256 of the token, 64 hexadecimal digits
- *     "scram" : [ "SCRAM-SHA-256$…" ],     verifiers for Kafka's clients; missing in older tokens
+ *     "scram" : [ "SCRAM-SHA-256$…" ],     verifiers for Kafka's clients
  *     "role" : null,                       or "admin", "operator"
  *     "grants" : [ "produce:orders-*" ],
  *     "requests_per_second" : null,        limits; null for none
@@ -84,7 +83,7 @@ public final class TokenFile {
       String id,
       String name,
       String hash,
-      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> scram,
+      List<String> scram,
       @Nullable String role,
       List<String> grants,
       OptionalLong requestsPerSecond,
@@ -98,9 +97,7 @@ public final class TokenFile {
           token.id(),
           token.name(),
           token.hash(),
-          token.scram().isEmpty()
-              ? null
-              : token.scram().stream().map(ScramVerifier::toString).toList(),
+          token.scram().stream().map(ScramVerifier::toString).toList(),
           token.rights().role().map(Role::text).orElse(null),
           token.rights().grants().stream().map(Grant::toString).toList(),
           token.limits().requests(),
@@ -116,7 +113,7 @@ public final class TokenFile {
           id,
           name,
           hash,
-          scram == null ? List.of() : scram.stream().map(ScramVerifier::parse).toList(),
+          scram.stream().map(ScramVerifier::parse).toList(),
           new Rights(
               Optional.ofNullable(role).map(Role::parse),
               grants.stream().map(Grant::parse).toList()),

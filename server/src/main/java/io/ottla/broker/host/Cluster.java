@@ -9,7 +9,6 @@ import io.ottla.broker.identity.BrokerHomes;
 import io.ottla.broker.layout.ClusterLayout;
 import io.ottla.broker.node.BrokerControl.BrokerAction;
 import io.ottla.broker.node.Nodes;
-import io.ottla.broker.port.KafkaPorts;
 import io.ottla.broker.port.ServerAddress;
 import io.ottla.broker.sequence.ProducerMemory;
 import io.ottla.broker.serve.Entrances;
@@ -132,7 +131,7 @@ public final class Cluster implements ServingCluster {
             network,
             context.nodes(),
             context.address(),
-            homes.kafkaPort().orElse(KafkaPorts.NONE));
+            homes.kafkaPort());
     List<Broker> here = places.here();
     this.lifeCycle = new BrokerLifeCycle(identity.name(), here, network, this::changed);
     this.space =

@@ -163,7 +163,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
         LOG.info("cluster opened: cluster={} brokers={}", cluster.name(), cluster.brokers().size());
       }
       deployment.clusters = sorted(existing.clusters());
-      deployment.choosePorts();
+
       deployment.spread.ifPresent(SpreadClusters::start);
       return deployment;
     } catch (IOException | RuntimeException e) {
@@ -185,18 +185,9 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
     }
   }
 
-  /** Chooses the ports of clusters from an older build, which had none. */
-  private void choosePorts() throws IOException {
-    for (Cluster cluster : clusters) {
-      if (cluster.homes().kafkaPort().isEmpty()) {
-        listenOn(cluster, portChoice(cluster.name(), cluster.brokers().size()).unasked());
-      }
-    }
-  }
-
   /** Takes another choice of ports for the brokers here. Called under the formation lock. */
   void listenOn(Cluster cluster, int kafkaPort) throws IOException {
-    if (!cluster.homes().kafkaPort().equals(OptionalInt.of(kafkaPort))) {
+    if (cluster.homes().kafkaPort() != kafkaPort) {
       cluster.homes().listenOn(kafkaPort);
       cluster.places().ports().choose(kafkaPort);
     }

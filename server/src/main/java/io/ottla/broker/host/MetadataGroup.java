@@ -144,7 +144,6 @@ final class MetadataGroup {
           MetadataCommand.BeginRestore _,
           MetadataCommand.FinishRestore _,
           MetadataCommand.AbandonRestore _,
-          MetadataCommand.RestoreTopics _,
           MetadataCommand.PutTopics _,
           MetadataCommand.SkipIds _ ->
           true;

@@ -9,8 +9,8 @@ import java.util.UUID;
  * The content of {@code broker.json}, which says which broker a directory belongs to. Immutable.
  *
  * @param version the version of the file format
- * @param incarnation the incarnation of the directory, empty in an older build's file. It equals
- *     the one in {@link ClusterFile} if this is the broker's current directory.
+ * @param incarnation the incarnation of the directory. It equals the one in {@link ClusterFile} if
+ *     this is the broker's current directory.
  * @param generation the generation of the last start of the broker that used this directory
  * @param cluster the cluster's file at that time. It restores a lost {@code cluster.json}, and
  *     shows when {@code cluster.json} is an old copy.
@@ -19,21 +19,13 @@ record BrokerFile(
     int version,
     UUID clusterId,
     int brokerId,
-    Optional<UUID> incarnation,
+    UUID incarnation,
     long generation,
-    Optional<ClusterFile> cluster) {
+    ClusterFile cluster) {
   BrokerFile {
     Objects.requireNonNull(clusterId, "clusterId");
     Objects.requireNonNull(incarnation, "incarnation");
     Objects.requireNonNull(cluster, "cluster");
-  }
-
-  /** The format of an older build. */
-  record Version1(int version, UUID clusterId, int brokerId) {
-    BrokerFile upgrade() {
-      return new BrokerFile(
-          SealedJson.VERSION, clusterId, brokerId, Optional.empty(), 0, Optional.empty());
-    }
   }
 
   static BrokerFile of(ClusterFile cluster, int brokerId) {
@@ -42,9 +34,9 @@ record BrokerFile(
         SealedJson.VERSION,
         cluster.identity().clusterId(),
         brokerId,
-        Optional.of(home.incarnation()),
+        home.incarnation(),
         home.generation(),
-        Optional.of(cluster));
+        cluster);
   }
 
   /**
@@ -62,11 +54,8 @@ record BrokerFile(
     }
     Home home = file.home(id);
     long oldest = home.starting() ? home.generation() - 1 : home.generation();
-    if (incarnation.isEmpty()) {
-      // Only a cluster that never started with this build has directories of an older one.
-      return oldest <= 0 ? Optional.empty() : Optional.of("older-copy");
-    }
-    if (!incarnation.get().equals(home.incarnation())) {
+
+    if (!incarnation.equals(home.incarnation())) {
       return Optional.of("replaced");
     }
     return generation >= oldest ? Optional.empty() : Optional.of("older-copy");

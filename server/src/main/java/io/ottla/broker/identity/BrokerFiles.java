@@ -3,7 +3,7 @@ package io.ottla.broker.identity;
 import io.ottla.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 
 /**
@@ -24,9 +24,7 @@ final class BrokerFiles {
 
   BrokerFiles(Disk disk) {
     this.disk = disk;
-    this.json =
-        SealedJson.of(
-            disk, BrokerFile.class, BrokerFile.Version1.class, BrokerFile.Version1::upgrade);
+    this.json = new SealedJson<>(disk, BrokerFile.class);
   }
 
   /**
@@ -36,34 +34,20 @@ final class BrokerFiles {
    *     one
    */
   List<BrokerFile> read(Path brokerDirectory) throws IOException {
-    List<BrokerFile> whole = new ArrayList<>();
-    IOException unreadable = null;
-    for (IdentityRead<BrokerFile> read : readEach(brokerDirectory)) {
-      read.value().ifPresent(whole::add);
-      if (read instanceof IdentityRead.Unreadable<BrokerFile>(Path path, IOException cause)) {
-        unreadable = cause;
-      }
-    }
-    if (whole.isEmpty() && unreadable != null) {
-      throw unreadable;
-    }
-    whole.sort((one, other) -> Long.compare(other.generation(), one.generation()));
-    return whole;
+    Copies<BrokerFile> copies = Copies.read(json, paths(brokerDirectory));
+    copies.requireReadable();
+    return copies.whole().values().stream()
+        .sorted(Comparator.comparingLong(BrokerFile::generation).reversed())
+        .toList();
   }
 
   /** Returns one sentence for each copy that is damaged or cannot be read. */
   List<String> damage(Path brokerDirectory) throws NewerFormatException {
-    List<String> damage = new ArrayList<>();
-    for (IdentityRead<BrokerFile> read : readEach(brokerDirectory)) {
-      read.damage().ifPresent(reason -> damage.add(read.path() + ": " + reason));
-    }
-    return damage;
+    return Copies.read(json, paths(brokerDirectory)).damage();
   }
 
-  private List<IdentityRead<BrokerFile>> readEach(Path brokerDirectory)
-      throws NewerFormatException {
-    return List.of(
-        json.read(brokerDirectory.resolve(NAME)), json.read(brokerDirectory.resolve(COPY_NAME)));
+  private static List<Path> paths(Path brokerDirectory) {
+    return List.of(brokerDirectory.resolve(NAME), brokerDirectory.resolve(COPY_NAME));
   }
 
   /**
@@ -74,8 +58,7 @@ final class BrokerFiles {
    */
   void write(Path dataDirectory, Path brokerDirectory, BrokerFile file) throws IOException {
     disk.createDirectories(brokerDirectory);
-    json.write(brokerDirectory.resolve(COPY_NAME), file);
-    json.write(brokerDirectory.resolve(NAME), file);
+    json.write(paths(brokerDirectory).reversed(), file);
     for (Path parent = brokerDirectory.getParent();
         parent != null && parent.startsWith(dataDirectory);
         parent = parent.getParent()) {

@@ -195,8 +195,8 @@ public final class BrokerHomes {
     return current().state() == ClusterFile.ClusterStage.READY;
   }
 
-  /** Returns the choice of ports for Kafka's clients; empty for a cluster of an older build. */
-  public OptionalInt kafkaPort() {
+  /** Returns the choice of ports for Kafka's clients. */
+  public int kafkaPort() {
     return current().kafkaPort();
   }
 
@@ -204,8 +204,8 @@ public final class BrokerHomes {
   public void listenOn(int kafkaPort) throws IOException {
     lock.lock();
     try {
-      OptionalInt before = current.kafkaPort();
-      current = current.withKafkaPort(OptionalInt.of(kafkaPort));
+      int before = current.kafkaPort();
+      current = current.withKafkaPort(kafkaPort);
       try {
         write(current.state(), current.brokers());
       } catch (IOException e) {

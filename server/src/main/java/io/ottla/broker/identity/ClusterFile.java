@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.UUID;
 
 /**
@@ -20,7 +19,7 @@ import java.util.UUID;
  * @param identity the cluster's identity, which never changes
  * @param brokers the home of each broker, with broker k as element k - 1
  * @param kafkaPort the first port for Kafka's clients, or one of the other choices of {@link
- *     KafkaPorts}; empty in an older build's file
+ *     KafkaPorts}
  * @param recovered the state of the last recovery by hand that concerned the metadata, if any
  */
 public record ClusterFile(
@@ -29,7 +28,7 @@ public record ClusterFile(
     ClusterStage state,
     ClusterIdentity identity,
     List<Home> brokers,
-    OptionalInt kafkaPort,
+    int kafkaPort,
     Optional<Recovered> recovered) {
   /**
    * What is known of recoveries by hand in which the metadata may have gone back. It is kept here,
@@ -113,20 +112,6 @@ public record ClusterFile(
     return dataDirectory.resolve(identity.logDirectory());
   }
 
-  /** The format of an older build, which had no homes. */
-  record Version1(int version, ClusterStage state, ClusterIdentity identity) {
-    ClusterFile upgrade() {
-      return new ClusterFile(
-          SealedJson.VERSION,
-          0,
-          state,
-          identity,
-          newHomes(identity),
-          OptionalInt.empty(),
-          Optional.empty());
-    }
-  }
-
   /** Returns the file of a new cluster, which {@code deployment.json} does not list yet. */
   public static ClusterFile creating(ClusterIdentity identity, int kafkaPort) {
     return new ClusterFile(
@@ -135,7 +120,7 @@ public record ClusterFile(
         ClusterStage.CREATING,
         identity,
         newHomes(identity),
-        OptionalInt.of(kafkaPort),
+        kafkaPort,
         Optional.empty());
   }
 
@@ -153,7 +138,7 @@ public record ClusterFile(
         SealedJson.VERSION, revision + 1, newState, identity, homes, kafkaPort, recovered);
   }
 
-  ClusterFile withKafkaPort(OptionalInt other) {
+  ClusterFile withKafkaPort(int other) {
     return new ClusterFile(version, revision, state, identity, brokers, other, recovered);
   }
 

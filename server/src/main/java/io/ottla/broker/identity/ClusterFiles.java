@@ -6,7 +6,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,7 +29,6 @@ public final class ClusterFiles {
   static final String NAME = "cluster.json";
   static final String COPY_NAME = "cluster.copy";
 
-  private final Disk disk;
   private final List<Path> dataDirectories;
   private final ClusterSearch search;
   private final BrokerFiles brokers;
@@ -38,13 +36,11 @@ public final class ClusterFiles {
 
   /** Creates an instance for the data directories of a deployment. */
   public ClusterFiles(Disk disk, List<Path> dataDirectories) {
-    this.disk = disk;
+
     this.dataDirectories = List.copyOf(dataDirectories);
     this.search = new ClusterSearch(disk);
     this.brokers = new BrokerFiles(disk);
-    this.json =
-        SealedJson.of(
-            disk, ClusterFile.class, ClusterFile.Version1.class, ClusterFile.Version1::upgrade);
+    this.json = new SealedJson<>(disk, ClusterFile.class);
   }
 
   /** Returns the log directories of all clusters that lie in the data directories. */
@@ -89,15 +85,14 @@ public final class ClusterFiles {
    * @throws NewerFormatException if a newer build wrote one of the copies
    */
   public ClusterCopies read(String logDirectory) throws NewerFormatException {
-    List<IdentityRead<ClusterFile>> main = readMain(logDirectory);
-    List<String> damage = new ArrayList<>();
+    Copies<ClusterFile> main = readMain(logDirectory);
+    List<String> damage = new ArrayList<>(main.damage());
     List<ClusterFile> inBrokers = inBrokers(logDirectory, damage);
-    List<ClusterFile> whole = new ArrayList<>();
-    main.forEach(read -> read.value().ifPresent(whole::add));
+    List<ClusterFile> whole = new ArrayList<>(main.whole().values());
     if (whole.isEmpty()) {
       whole.addAll(inBrokers);
       if (whole.isEmpty()) {
-        return new ClusterCopies.Damaged(whyNone(logDirectory, main, damage));
+        return new ClusterCopies.Damaged(whyNone(logDirectory, damage));
       }
     }
     UUID id = whole.getFirst().identity().clusterId();
@@ -120,14 +115,13 @@ public final class ClusterFiles {
     return new ClusterCopies.Whole(newest);
   }
 
-  private List<IdentityRead<ClusterFile>> readMain(String logDirectory)
-      throws NewerFormatException {
-    List<IdentityRead<ClusterFile>> reads = new ArrayList<>();
+  private Copies<ClusterFile> readMain(String logDirectory) throws NewerFormatException {
+    List<Path> paths = new ArrayList<>();
     for (Path dataDirectory : dataDirectories) {
-      reads.add(json.read(dataDirectory.resolve(logDirectory).resolve(NAME)));
-      reads.add(json.read(dataDirectory.resolve(logDirectory).resolve(COPY_NAME)));
+      paths.add(dataDirectory.resolve(logDirectory).resolve(NAME));
+      paths.add(dataDirectory.resolve(logDirectory).resolve(COPY_NAME));
     }
-    return reads;
+    return Copies.read(json, paths);
   }
 
   /**
@@ -141,7 +135,7 @@ public final class ClusterFiles {
       for (Path broker : brokerPlaces(dataDirectory.resolve(logDirectory), damage)) {
         try {
           for (BrokerFile file : brokers.read(broker)) {
-            file.cluster().ifPresent(found::add);
+            found.add(file.cluster());
           }
         } catch (NewerFormatException e) {
           throw e;
@@ -167,13 +161,7 @@ public final class ClusterFiles {
     return path + ": it cannot be read: " + cause;
   }
 
-  private static String whyNone(
-      String logDirectory, List<IdentityRead<ClusterFile>> main, List<String> inBrokers) {
-    List<String> damage = new ArrayList<>();
-    for (IdentityRead<ClusterFile> read : main) {
-      read.damage().ifPresent(reason -> damage.add(read.path() + ": " + reason));
-    }
-    damage.addAll(inBrokers);
+  private static String whyNone(String logDirectory, List<String> damage) {
     return damage.isEmpty()
         ? "there is no cluster.json in log_directory "
             + logDirectory
@@ -189,35 +177,7 @@ public final class ClusterFiles {
    */
   void restore(ClusterFile file) throws IOException {
     String logDirectory = file.identity().logDirectory();
-    CopyMending restored = new CopyMending();
-    for (IdentityRead<ClusterFile> read : readMain(logDirectory)) {
-      if (!paths(logDirectory).contains(read.path())) {
-        continue;
-      }
-      Optional<String> complaint =
-          switch (read) {
-            case IdentityRead.Whole<ClusterFile>(Path path, ClusterFile found, boolean current) ->
-                !current || found.revision() == file.revision()
-                    ? Optional.empty()
-                    : Optional.of("it is an older copy");
-            case IdentityRead.Missing<ClusterFile>(Path path) ->
-                file.revision() == 0 ? Optional.empty() : Optional.of("it is missing");
-            case IdentityRead.Damaged<ClusterFile> damaged -> damaged.damage();
-            case IdentityRead.Unreadable<ClusterFile> unreadable -> unreadable.damage();
-          };
-      complaint.ifPresent(
-          reason ->
-              LOG.warn(
-                  "identity file restored from a copy: path={} because {}", read.path(), reason));
-      restored.count(
-          () -> {
-            if (!json.holds(read, file)) {
-              disk.createDirectories(read.path().getParent());
-              json.write(read.path(), file);
-            }
-          });
-    }
-    restored.end();
+    readMain(logDirectory).mend(paths(logDirectory), file, file.revision() == 0);
   }
 
   /**
@@ -226,8 +186,7 @@ public final class ClusterFiles {
    */
   void write(ClusterFile file) throws IOException {
     for (Path path : paths(file.identity().logDirectory())) {
-      disk.createDirectories(path.getParent());
-      json.write(path, file);
+      json.writeWithDirectory(path, file);
     }
   }
 

@@ -34,27 +34,14 @@ record DeploymentFile(
     logDirectories = logDirectories.stream().distinct().toList();
   }
 
-  /** The format of an older build, which had no id. */
-  record Version1(int version, int nextClusterNumber, List<String> logDirectories) {
-    DeploymentFile upgrade() {
-      return new DeploymentFile(
-          SealedJson.VERSION, FORMAT, NO_ID, 0, nextClusterNumber, logDirectories);
-    }
-  }
-
-  /**
-   * The id in a file that has none of its own. An older build's file has it until the file is
-   * rewritten.
-   */
-  static final UUID NO_ID = new UUID(0, 0);
-
   DeploymentFile next(int number, List<String> directories) {
-    UUID id = deploymentId.equals(NO_ID) ? UUID.randomUUID() : deploymentId;
-    return new DeploymentFile(SealedJson.VERSION, FORMAT, id, revision + 1, number, directories);
+
+    return new DeploymentFile(
+        SealedJson.VERSION, FORMAT, deploymentId, revision + 1, number, directories);
   }
 
   /** Returns the first file of a new deployment. */
   static DeploymentFile fresh() {
-    return new DeploymentFile(SealedJson.VERSION, FORMAT, NO_ID, 0, 0, List.of());
+    return new DeploymentFile(SealedJson.VERSION, FORMAT, UUID.randomUUID(), 0, 0, List.of());
   }
 }

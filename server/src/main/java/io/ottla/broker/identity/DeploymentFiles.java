@@ -5,11 +5,10 @@ import io.ottla.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
-import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,12 +41,7 @@ public final class DeploymentFiles {
       paths.add(dataDirectory.resolve(NAME));
     }
     paths.add(dataDirectories.getFirst().resolve(COPY_NAME));
-    this.json =
-        SealedJson.of(
-            disk,
-            DeploymentFile.class,
-            DeploymentFile.Version1.class,
-            DeploymentFile.Version1::upgrade);
+    this.json = new SealedJson<>(disk, DeploymentFile.class);
     this.current = DeploymentFile.fresh();
   }
 
@@ -67,34 +61,25 @@ public final class DeploymentFiles {
   public static DeploymentFiles open(Disk disk, List<Path> dataDirectories, ClusterFiles clusters)
       throws IOException {
     DeploymentFiles files = new DeploymentFiles(disk, dataDirectories);
-    List<IdentityRead<DeploymentFile>> reads = new ArrayList<>();
-    for (Path path : files.paths) {
-      reads.add(files.json.read(path));
-    }
-    files.choose(reads, clusters);
-    files.restore(reads);
+    Copies<DeploymentFile> copies = Copies.read(files.json, files.paths);
+    files.choose(copies, clusters);
+    copies.mend(files.paths, files.current, true);
     return files;
   }
 
-  private void choose(List<IdentityRead<DeploymentFile>> reads, ClusterFiles clusters)
-      throws IOException {
-    List<IdentityRead<DeploymentFile>> whole =
-        reads.stream().filter(read -> read.value().isPresent()).toList();
-    for (IdentityRead<DeploymentFile> read : whole) {
-      int format = read.value().orElseThrow().format();
+  private void choose(Copies<DeploymentFile> copies, ClusterFiles clusters) throws IOException {
+    Map<Path, DeploymentFile> whole = copies.whole();
+    for (var read : whole.entrySet()) {
+      int format = read.getValue().format();
       if (format > DeploymentFile.FORMAT) {
-        throw new NewerFormatException(read.path(), "format", format, DeploymentFile.FORMAT);
+        throw new NewerFormatException(read.getKey(), "format", format, DeploymentFile.FORMAT);
       }
     }
     if (whole.isEmpty()) {
-      current = listedAnew(reads, clusters.search(), clusters);
+      current = listedAnew(copies, clusters.search(), clusters);
       return;
     }
-    DeploymentFile newest =
-        whole.stream()
-            .map(read -> read.value().orElseThrow())
-            .max(Comparator.comparingLong(DeploymentFile::revision))
-            .orElseThrow();
+    DeploymentFile newest = copies.newest(DeploymentFile::revision).orElseThrow();
     refuseStrangers(whole, newest);
     int next = newest.nextClusterNumber();
     for (String logDirectory : clusters.searchIfPossible()) {
@@ -103,42 +88,29 @@ public final class DeploymentFiles {
       }
     }
     current =
-        next == newest.nextClusterNumber() && !newest.deploymentId().equals(DeploymentFile.NO_ID)
-            ? newest
-            : newest.next(next, newest.logDirectories());
+        next == newest.nextClusterNumber() ? newest : newest.next(next, newest.logDirectories());
   }
 
-  private static void refuseStrangers(
-      List<IdentityRead<DeploymentFile>> whole, DeploymentFile newest) throws IOException {
-    for (IdentityRead<DeploymentFile> read : whole) {
-      DeploymentFile file = read.value().orElseThrow();
-      UUID id = file.deploymentId();
-      boolean own =
-          id.equals(DeploymentFile.NO_ID)
-              ? newest.logDirectories().containsAll(file.logDirectories())
-              : id.equals(newest.deploymentId());
-      if (!own) {
+  private static void refuseStrangers(Map<Path, DeploymentFile> whole, DeploymentFile newest)
+      throws IOException {
+    for (var read : whole.entrySet()) {
+      if (!read.getValue().deploymentId().equals(newest.deploymentId())) {
         throw new IOException(
-            read.path()
+            read.getKey()
                 + " belongs to another deployment than the other data directories: give each"
                 + " deployment directories of its own");
       }
     }
   }
 
-  private static DeploymentFile listedAnew(
-      List<IdentityRead<DeploymentFile>> reads, List<String> found, ClusterFiles clusters)
-      throws IOException {
-    List<String> damaged = new ArrayList<>();
-    for (IdentityRead<DeploymentFile> read : reads) {
-      read.damage().ifPresent(reason -> damaged.add(read.path() + ": " + reason));
-    }
+  private DeploymentFile listedAnew(
+      Copies<DeploymentFile> copies, List<String> found, ClusterFiles clusters) throws IOException {
+    List<String> damaged = copies.damage();
     if (found.isEmpty() && damaged.isEmpty()) {
-      LOG.info("new deployment: path={}", reads.getFirst().path());
+      LOG.info("new deployment: path={}", paths.getFirst());
       return DeploymentFile.fresh().next(0, List.of());
     }
-    String lost =
-        damaged.isEmpty() ? reads.getFirst().path() + " is missing" : String.join("; ", damaged);
+    String lost = damaged.isEmpty() ? paths.getFirst() + " is missing" : String.join("; ", damaged);
     if (found.isEmpty()) {
       throw new IOException(
           lost
@@ -168,26 +140,6 @@ public final class DeploymentFiles {
         found,
         next);
     return DeploymentFile.fresh().next(next, found);
-  }
-
-  private void restore(List<IdentityRead<DeploymentFile>> reads) throws IOException {
-    CopyMending restored = new CopyMending();
-    for (IdentityRead<DeploymentFile> read : reads) {
-      read.damage()
-          .ifPresent(
-              reason ->
-                  LOG.warn(
-                      "identity file restored from a copy: path={} because {}",
-                      read.path(),
-                      reason));
-      restored.count(
-          () -> {
-            if (!json.holds(read, current)) {
-              json.write(read.path(), current);
-            }
-          });
-    }
-    restored.end();
   }
 
   /** Returns the number of the next cluster. */
@@ -231,9 +183,7 @@ public final class DeploymentFiles {
     DeploymentFile before = current;
     current = next;
     try {
-      for (Path path : paths) {
-        json.write(path, next);
-      }
+      json.write(paths, next);
     } catch (IOException e) {
       // Numbers stay used. The list is the previous one again, and the next write gives it a higher
       // revision.

@@ -38,7 +38,7 @@ public record NodeFile(
     Objects.requireNonNull(deploymentId, "deploymentId");
     nodes = List.copyOf(nodes);
     replaced = List.copyOf(replaced);
-    starts = Objects.requireNonNullElse(starts, NodeStarts.none(uuid)); // not in older files
+    Objects.requireNonNull(starts, "starts");
   }
 
   /** Returns the file of a node that belongs to no deployment yet. */

@@ -3,8 +3,6 @@ package io.ottla.broker.identity;
 import io.ottla.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
@@ -25,7 +23,7 @@ public final class NodeFiles {
     this.paths = List.of(dataDirectory.resolve("node.json"), dataDirectory.resolve("node.copy"));
     this.agreement = dataDirectory.resolve(AGREEMENT);
     this.disk = disk;
-    this.json = SealedJson.of(disk, NodeFile.class, NodeFile.class, file -> file);
+    this.json = new SealedJson<>(disk, NodeFile.class);
   }
 
   /**
@@ -34,18 +32,13 @@ public final class NodeFiles {
    * @throws IOException if there are copies, but none is whole
    */
   public Optional<NodeFile> read() throws IOException {
-    List<String> damage = new ArrayList<>();
-    List<NodeFile> whole = new ArrayList<>();
-    for (Path path : paths) {
-      IdentityRead<NodeFile> read = json.read(path);
-      read.value().ifPresent(whole::add);
-      read.damage().ifPresent(reason -> damage.add(path + ": " + reason));
-    }
-    if (whole.isEmpty() && !damage.isEmpty()) {
+    Copies<NodeFile> copies = Copies.read(json, paths);
+    if (copies.areLost()) {
       throw new IOException(
-          String.join("; ", damage) + "; put a copy back, or give the node an empty directory");
+          String.join("; ", copies.damage())
+              + "; put a copy back, or give the node an empty directory");
     }
-    return whole.stream().max(Comparator.comparingLong(NodeFile::revision));
+    return copies.newest(NodeFile::revision);
   }
 
   /** Returns the node's file, which is made if there is none. */
@@ -71,10 +64,6 @@ public final class NodeFiles {
 
   /** Writes both copies. They are durable when this returns. */
   public void write(NodeFile file) throws IOException {
-    for (Path path : paths) {
-      if (!json.holds(path, file)) {
-        json.write(path, file);
-      }
-    }
+    json.writeChanged(paths, file);
   }
 }

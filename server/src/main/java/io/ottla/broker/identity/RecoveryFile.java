@@ -4,7 +4,6 @@ import io.ottla.disk.Disk;
 import io.ottla.replication.salvage.SalvageSwap;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -32,7 +31,7 @@ record RecoveryFile(int version, int group, int from, String aside, SalvageSwap 
   }
 
   private static SealedJson<RecoveryFile> json(Disk disk) {
-    return SealedJson.of(disk, RecoveryFile.class, RecoveryFile.class, file -> file);
+    return new SealedJson<>(disk, RecoveryFile.class);
   }
 
   /**
@@ -42,18 +41,11 @@ record RecoveryFile(int version, int group, int from, String aside, SalvageSwap 
    */
   static Optional<RecoveryFile> find(Disk disk, List<Path> dataDirectories, String logDirectory)
       throws IOException {
-    List<String> damages = new ArrayList<>();
-    for (Path path : paths(dataDirectories, logDirectory)) {
-      IdentityRead<RecoveryFile> read = json(disk).read(path);
-      if (read.value().isPresent()) {
-        return read.value();
-      }
-      read.damage().ifPresent(damage -> damages.add(path + ": " + damage));
+    var copies = Copies.read(json(disk), paths(dataDirectories, logDirectory));
+    if (copies.areLost()) {
+      throw new IOException(String.join("; ", copies.damage()));
     }
-    if (!damages.isEmpty()) {
-      throw new IOException(String.join("; ", damages));
-    }
-    return Optional.empty();
+    return copies.whole().values().stream().findFirst();
   }
 
   private static List<Path> paths(List<Path> dataDirectories, String logDirectory) {
@@ -68,11 +60,7 @@ record RecoveryFile(int version, int group, int from, String aside, SalvageSwap 
    * content stays as it is. Both copies are durable when this returns.
    */
   void write(Disk disk, Path dataDirectory, String logDirectory) throws IOException {
-    for (Path path : paths(List.of(dataDirectory), logDirectory)) {
-      if (!json(disk).holds(path, this)) {
-        json(disk).write(path, this);
-      }
-    }
+    json(disk).writeChanged(paths(List.of(dataDirectory), logDirectory), this);
   }
 
   /** Removes both copies after the recovery. The removal is durable when this returns. */

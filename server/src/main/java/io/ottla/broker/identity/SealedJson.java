@@ -5,7 +5,8 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.function.Function;
+import java.util.List;
+import java.util.Optional;
 import java.util.zip.CRC32C;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.DeserializationFeature;
@@ -27,9 +28,8 @@ import tools.jackson.databind.json.JsonMapper;
  * }
  * }</pre>
  *
- * An older build wrote version 1, which has no checksum. Every later version keeps the last line,
- * so that a newer file can be told from a damaged one. An unknown field counts as damage and is
- * never skipped.
+ * Every later version keeps the last line, so that a newer file can be told from a damaged one. An
+ * unknown field counts as damage and is never skipped.
  *
  * @param <T> the type of the record
  */
@@ -51,69 +51,76 @@ final class SealedJson<T extends Record> {
 
   private final Disk disk;
   private final Class<T> type;
-  private final Function<JsonNode, T> ofVersion1;
 
-  private SealedJson(Disk disk, Class<T> type, Function<JsonNode, T> ofVersion1) {
+  SealedJson(Disk disk, Class<T> type) {
     this.disk = disk;
     this.type = type;
-    this.ofVersion1 = ofVersion1;
+  }
+
+  /** Signals that a file's content cannot be trusted. The message is a clause. */
+  static final class BrokenSealException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    BrokenSealException(String reason) {
+      super(reason);
+    }
   }
 
   /**
-   * Creates an instance for files whose first version is read as {@code V} and converted by {@code
-   * upgrade}.
-   */
-  static <T extends Record, V extends Record> SealedJson<T> of(
-      Disk disk, Class<T> type, Class<V> version1, Function<V, T> upgrade) {
-    return new SealedJson<>(disk, type, tree -> upgrade.apply(JSON.treeToValue(tree, version1)));
-  }
-
-  /**
-   * Reads the file at the path.
+   * Returns the file's content; empty if there is no such file.
    *
+   * @throws BrokenSealException if the file is damaged
    * @throws NewerFormatException if a newer build wrote the file
    */
-  IdentityRead<T> read(Path path) throws NewerFormatException {
-    byte[] bytes;
-    try {
-      if (!disk.exists(path)) {
-        return new IdentityRead.Missing<>(path);
-      }
-      bytes = disk.readAll(path);
-    } catch (IOException e) {
-      return new IdentityRead.Unreadable<>(path, e);
+  Optional<T> read(Path path) throws IOException {
+    if (!disk.exists(path)) {
+      return Optional.empty();
     }
-    try {
-      return decode(path, bytes);
-    } catch (JacksonException e) {
-      return new IdentityRead.Damaged<>(path, "it is damaged: " + e.getOriginalMessage());
-    }
-  }
-
-  private IdentityRead<T> decode(Path path, byte[] bytes) throws NewerFormatException {
-    String text = new String(bytes, StandardCharsets.UTF_8);
+    String text = new String(disk.readAll(path), StandardCharsets.UTF_8);
     int seal = text.lastIndexOf(SEAL);
     if (seal < 0) {
-      JsonNode tree = JSON.readTree(text);
-      return tree.path("version").asInt(0) == 1
-          ? new IdentityRead.Whole<>(path, ofVersion1.apply(tree), false)
-          : new IdentityRead.Damaged<>(path, "it is damaged: its checksum is missing");
+      throw new BrokenSealException("its checksum is missing");
     }
     String body = text.substring(0, seal);
     if (!text.equals(sealed(body))) {
-      return new IdentityRead.Damaged<>(path, "it is damaged: its checksum does not match");
+      throw new BrokenSealException("its checksum does not match");
     }
-    JsonNode tree = JSON.readTree(body + "\n}");
-    int version = tree.path("version").asInt(0);
-    if (version > VERSION) {
-      throw new NewerFormatException(path, "version", version, VERSION);
+    try {
+      JsonNode tree = JSON.readTree(body + "\n}");
+      int version = tree.path("version").asInt(0);
+      if (version > VERSION) {
+        throw new NewerFormatException(path, "version", version, VERSION);
+      }
+      return Optional.of(JSON.treeToValue(tree, type));
+    } catch (JacksonException e) {
+      throw new BrokenSealException(e.getOriginalMessage());
     }
-    return new IdentityRead.Whole<>(path, JSON.treeToValue(tree, type), true);
   }
 
-  /** Replaces the file. Its content and its name are durable when this returns. */
-  void write(Path path, T value) throws IOException {
-    disk.writeDurably(path, encode(value));
+  /**
+   * Replaces the copies in their order. Their content and names are durable when this returns. If
+   * it throws, some may have been written.
+   */
+  void write(List<Path> paths, T value) throws IOException {
+    for (Path path : paths) {
+      disk.writeDurably(path, encode(value));
+    }
+  }
+
+  /** Replaces one copy, and makes its directory if that is missing. */
+  void writeWithDirectory(Path path, T value) throws IOException {
+    disk.createDirectories(path.toAbsolutePath().getParent());
+    write(List.of(path), value);
+  }
+
+  /** Replaces only the copies that have another content, so that a repetition needs no space. */
+  void writeChanged(List<Path> paths, T value) throws IOException {
+    byte[] bytes = encode(value);
+    for (Path path : paths) {
+      if (!disk.exists(path) || !Arrays.equals(disk.readAll(path), bytes)) {
+        disk.writeDurably(path, bytes);
+      }
+    }
   }
 
   byte[] encode(T value) {
@@ -128,22 +135,5 @@ final class SealedJson<T extends Record> {
     CRC32C crc = new CRC32C();
     crc.update(body.getBytes(StandardCharsets.UTF_8));
     return body + SEAL + String.format("%0" + SEAL_DIGITS + "x", crc.getValue()) + END;
-  }
-
-  /**
-   * Returns whether the file that was read has exactly this content. Returns false if that cannot
-   * be determined.
-   */
-  boolean holds(IdentityRead<T> read, T value) {
-    try {
-      return read.value().isPresent() && holds(read.path(), value);
-    } catch (IOException e) {
-      return false;
-    }
-  }
-
-  /** Returns whether the file has exactly this content. */
-  boolean holds(Path path, T value) throws IOException {
-    return disk.exists(path) && Arrays.equals(disk.readAll(path), encode(value));
   }
 }

@@ -30,7 +30,6 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>{@code
  * broker-2.set-aside-0007-20261126T214501Z-older-copy    beside broker-2: number, when (UTC), why
- * broker-2.set-aside-20261126T214501Z-older-copy         an older build's
  * }</pre>
  *
  * Each new directory gets a higher number than all existing ones, so the numbers show which one is
@@ -41,8 +40,7 @@ import org.slf4j.LoggerFactory;
  * The newest {@value #KEPT} directories of each broker stay until somebody removes them. The others
  * are removed after seven days, the oldest first. They are removed earlier if this broker's
  * directories take more than a quarter of their disk. Nothing is removed while the broker's own
- * directory is not whole. Directories without a number stay until somebody removes them. Their time
- * comes from a wall clock, which proves neither their order nor their age.
+ * directory is not whole.
  */
 final class SetAside {
   private static final Logger LOG = LoggerFactory.getLogger(SetAside.class);
@@ -55,17 +53,13 @@ final class SetAside {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC);
   private static final Pattern NAME =
-      Pattern.compile(
-          "broker-([1-9])\\.set-aside-(?:([0-9]{4,9})-)?([0-9]{8}T[0-9]{6}Z)-([a-z0-9-]+)");
+      Pattern.compile("broker-([1-9])\\.set-aside-([0-9]{4,9})-([0-9]{8}T[0-9]{6}Z)-([a-z0-9-]+)");
 
   private final Disk disk;
   private final GuardedClock clock;
   private final Map<Path, Long> sizes = new ConcurrentHashMap<>();
 
-  /**
-   * A directory that was set aside, and its number. The number is 0 if an older build set the
-   * directory aside without a number.
-   */
+  /** A directory that was set aside, and its number. */
   private record NumberedDirectory(int number, SetAsideDirectory directory) {}
 
   SetAside(Disk disk, GuardedClock clock) {
@@ -162,7 +156,7 @@ final class SetAside {
   }
 
   private static int number(Matcher name) {
-    return name.group(2) == null ? 0 : Integer.parseInt(name.group(2));
+    return Integer.parseInt(name.group(2));
   }
 
   private Optional<NumberedDirectory> parse(Path path, Matcher name) throws IOException {
@@ -207,8 +201,7 @@ final class SetAside {
     List<NumberedDirectory> all = numbered(brokerDirectory);
     long limitBytes = totalBytes(brokerDirectory) / SHARE_OF_DISK;
     long heldBytes = all.stream().mapToLong(each -> each.directory().sizeBytes()).sum();
-    List<SetAsideDirectory> inOrder =
-        all.stream().filter(each -> each.number() > 0).map(NumberedDirectory::directory).toList();
+    List<SetAsideDirectory> inOrder = all.stream().map(NumberedDirectory::directory).toList();
     for (SetAsideDirectory old : inOrder.subList(0, Math.max(0, inOrder.size() - KEPT))) {
       if (clock.ageMs(old.since().toEpochMilli()) > YOUNG_MS || heldBytes > limitBytes) {
         LOG.warn(

@@ -5,7 +5,6 @@ import io.ottla.broker.identity.NodeStarts;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.UUID;
 
 /**
@@ -21,8 +20,7 @@ import java.util.UUID;
  * @param isFit whether all its brokers run, so that it can lead
  * @param growth its part while a server with clusters becomes one of several nodes
  * @param nowMs the node's time, in milliseconds since the epoch
- * @param kafka where Kafka's clients find the node's broker of each cluster, by cluster; empty from
- *     a node of an older build
+ * @param kafka where Kafka's clients find the node's broker of each cluster, by cluster
  */
 record NodeWord(
     UUID uuid,
@@ -36,7 +34,7 @@ record NodeWord(
     boolean isFit,
     GrowthWord growth,
     long nowMs,
-    Optional<Map<UUID, NodeAddress>> kafka) {
+    Map<UUID, NodeAddress> kafka) {
   NodeWord {
     Objects.requireNonNull(starts, "starts");
     nodes = List.copyOf(nodes);

@@ -184,7 +184,7 @@ public final class Nodes implements AutoCloseable {
         ownBrokers.allRun(),
         growth.map(Growth::word).orElse(GrowthWord.NONE),
         config.clock().millis(),
-        Optional.of(ownBrokers.kafkaAddresses()));
+        ownBrokers.kafkaAddresses());
   }
 
   private void startGroup(DeploymentGroup own) throws IOException {
@@ -408,7 +408,7 @@ public final class Nodes implements AutoCloseable {
 
   /** Returns where Kafka's clients find a node's broker of a cluster, as far as the node says. */
   public Optional<NodeAddress> kafkaAddressOf(int node, UUID clusterId) {
-    return watch.member(node).flatMap(NodeWord::kafka).map(addresses -> addresses.get(clusterId));
+    return watch.member(node).map(NodeWord::kafka).map(addresses -> addresses.get(clusterId));
   }
 
   /** Hands the lead over if this node cannot answer all requests, and another one can. */

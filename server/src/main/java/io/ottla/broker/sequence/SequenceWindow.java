@@ -164,30 +164,6 @@ public final class SequenceWindow {
       return new Snapshot(
           blocks, 0, tail.bytes(), tail.sizeBytes(), tail.count(), floor, lastUsedMs);
     }
-
-    /** Reads a snapshot of the first version, which has seven longs for each sequence. */
-    public static Snapshot readFromV1(DataInputStream in, ProducerMemory.StoreMemory memory)
-        throws IOException {
-      SequenceWindow window = new SequenceWindow(memory);
-      window.lastUsedMs = in.readLong();
-      long floor = in.readLong();
-      window.floorBelow = floor;
-      window.lastSequence = floor;
-      int count = in.readInt();
-      if (count < 0 || count > SEQUENCES) {
-        throw new CorruptEntryException("window with an impossible count: count=" + count);
-      }
-      for (int i = 0; i < count; i++) {
-        long sequence = in.readLong();
-        if (sequence <= window.lastSequence) {
-          throw new CorruptEntryException("window is not in order: sequence=" + sequence);
-        }
-        byte[] progress = new byte[SequenceProgress.BYTES];
-        in.readFully(progress);
-        window.put(sequence, SequenceProgress.readFrom(ByteBuffer.wrap(progress)));
-      }
-      return window.snapshot();
-    }
   }
 
   /** Creates a window that remembers nothing. */

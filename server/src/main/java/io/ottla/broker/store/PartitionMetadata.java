@@ -31,9 +31,8 @@ import java.util.zip.CRC32C;
  * crc32c: 0a1b2c3d                       CRC-32C of all bytes before this line
  * }</pre>
  *
- * A file is whole only if it has exactly these bytes. Only the last line may be missing, since an
- * older build did not write it. The file is written when the directory is created. It is durable
- * with the first checkpoint that names the partition.
+ * A file is whole only if it has exactly these bytes. The file is written when the directory is
+ * created. It is durable with the first checkpoint that names the partition.
  */
 record PartitionMetadata(
     UUID topicId, String topicName, int partition, int group, long incarnation) {
@@ -84,15 +83,10 @@ record PartitionMetadata(
     }
     try {
       byte[] bytes = disk.readAll(file);
-      return parse(bytes).filter(found -> found.isWhole(bytes));
+      return parse(bytes).filter(found -> Arrays.equals(bytes, found.toBytes()));
     } catch (NoSuchFileException e) {
       return Optional.empty(); // another group has moved its directory since
     }
-  }
-
-  private boolean isWhole(byte[] bytes) {
-    return Arrays.equals(bytes, toBytes())
-        || Arrays.equals(bytes, lines().getBytes(StandardCharsets.UTF_8));
   }
 
   private static Optional<PartitionMetadata> parse(byte[] bytes) {

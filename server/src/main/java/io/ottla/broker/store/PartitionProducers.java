@@ -53,12 +53,7 @@ public final class PartitionProducers {
       }
     }
 
-    /** Reads a window in the format of the checkpoint's version. */
-    interface WindowReader {
-      SequenceWindow.Snapshot read(DataInputStream in) throws IOException;
-    }
-
-    static Snapshot readFrom(DataInputStream in, WindowReader reader) throws IOException {
+    static Snapshot readFrom(DataInputStream in) throws IOException {
       SortedMap<ProducerKey, SequenceWindow.Snapshot> windows = new TreeMap<>();
       int count = in.readInt();
       for (int i = 0; i < count; i++) {
@@ -66,7 +61,7 @@ public final class PartitionProducers {
         if (in.readByte() != 0) {
           throw new CorruptEntryException("producer of an unknown kind: producer=" + producer);
         }
-        windows.put(producer, reader.read(in));
+        windows.put(producer, SequenceWindow.Snapshot.readFrom(in));
       }
       return new Snapshot(windows);
     }

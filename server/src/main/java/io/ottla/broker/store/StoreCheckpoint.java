@@ -4,8 +4,6 @@ import io.ottla.broker.sequence.CorruptEntryException;
 import io.ottla.broker.sequence.ExpiredProducers;
 import io.ottla.broker.sequence.ForgottenProducers;
 import io.ottla.broker.sequence.KafkaProducers;
-import io.ottla.broker.sequence.ProducerMemory;
-import io.ottla.broker.sequence.SequenceWindow;
 import io.ottla.log.LogCheckpoint;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
@@ -38,15 +36,12 @@ import java.util.UUID;
  *                     there are none
  * }</pre>
  *
- * Version 1 had another format of the sequences in a {@code PartitionProducers.Snapshot}, and can
- * still be read. The bytes are the same on every replica. The checkpoint file that contains them
- * has the checksum.
+ * The bytes are the same on every replica. The checkpoint file that contains them has the checksum.
  */
 @SuppressWarnings("ArrayRecordComponent") // handed on, never compared
 record StoreCheckpoint(
     int group, List<PartitionCheckpoint> parts, ForgottenProducers forgotten, byte[] groupTable) {
   private static final byte VERSION = 2;
-  private static final byte VERSION_OF_LONGS = 1;
   private static final int HEADER_BYTES = 1 + Integer.BYTES;
   private static final int SECTION_HEADER_BYTES = 1 + Integer.BYTES;
   private static final byte PARTITIONS = 1;
@@ -199,7 +194,7 @@ record StoreCheckpoint(
     Map<PartitionId, KafkaProducers.Snapshot> kafkaProducers = Map.of();
     DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
     int version = in.readByte();
-    if (version != VERSION && version != VERSION_OF_LONGS) {
+    if (version != VERSION) {
       throw new CorruptEntryException("checkpoint of an unknown version: version=" + version);
     }
     int sections = in.readInt();
@@ -215,7 +210,7 @@ record StoreCheckpoint(
         case PRODUCERS -> {
           DataInputStream section = section(in, bytes, bodyBytes);
           forgotten = new ForgottenProducers(ExpiredProducers.readFrom(section), forgotten.kafka());
-          producers = readProducers(section, version);
+          producers = readProducers(section);
         }
         case KAFKA_PRODUCERS -> {
           DataInputStream section = section(in, bytes, bodyBytes);
@@ -244,18 +239,14 @@ record StoreCheckpoint(
     return new DataInputStream(new ByteArrayInputStream(bytes, from, bodyBytes));
   }
 
-  private static Map<PartitionId, PartitionProducers.Snapshot> readProducers(
-      DataInputStream in, int version) throws IOException {
-    ProducerMemory.StoreMemory forReading = ProducerMemory.unlimited().open();
-    PartitionProducers.Snapshot.WindowReader reader =
-        version == VERSION_OF_LONGS
-            ? each -> SequenceWindow.Snapshot.readFromV1(each, forReading)
-            : SequenceWindow.Snapshot::readFrom;
+  private static Map<PartitionId, PartitionProducers.Snapshot> readProducers(DataInputStream in)
+      throws IOException {
+
     Map<PartitionId, PartitionProducers.Snapshot> producers = new HashMap<>();
     int count = in.readInt();
     for (int i = 0; i < count; i++) {
       PartitionId id = new PartitionId(new UUID(in.readLong(), in.readLong()), in.readInt());
-      producers.put(id, PartitionProducers.Snapshot.readFrom(in, reader));
+      producers.put(id, PartitionProducers.Snapshot.readFrom(in));
     }
     return producers;
   }

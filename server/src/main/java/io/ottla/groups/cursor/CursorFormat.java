@@ -23,9 +23,8 @@ import java.util.zip.CRC32C;
  * int crc32c of everything before
  * }</pre>
  *
- * in base64url without padding; varints are unsigned LEB128. Versions 1 and 2 are those of earlier
- * builds, without leader epochs. The checksum finds garbled cursors, but it is no signature. So the
- * content of a cursor is checked like any other input. Stateless.
+ * in base64url without padding; varints are unsigned LEB128. The checksum finds garbled cursors,
+ * but it is no signature. So the content of a cursor is checked like any other input. Stateless.
  */
 final class CursorFormat {
   static final int LONGEST_VARLONG_BYTES = 9;
@@ -34,7 +33,6 @@ final class CursorFormat {
   static final int TAIL_BYTES = Integer.BYTES;
 
   private static final byte VERSION = 3;
-  private static final byte VERSION_WITHOUT_LEADER_EPOCHS = 1;
   private static final int MAX_CHARS = 256 * 1024;
   private static final int TOPIC_BYTES = 16 + LONGEST_VARLONG_BYTES;
 
@@ -108,8 +106,7 @@ final class CursorFormat {
       }
       ByteBuffer in = ByteBuffer.wrap(bytes, 0, contentBytes);
       return switch (in.get()) {
-        case VERSION -> read(in, true);
-        case VERSION_WITHOUT_LEADER_EPOCHS -> read(in, false);
+        case VERSION -> read(in);
         case PackedCursor.VERSION -> Optional.of(PackedCursor.read(in, true));
         case PackedCursor.VERSION_WITHOUT_LEADER_EPOCHS ->
             Optional.of(PackedCursor.read(in, false));
@@ -120,7 +117,7 @@ final class CursorFormat {
     }
   }
 
-  private static Optional<Cursor> read(ByteBuffer in, boolean hasLeaderEpochs) {
+  private static Optional<Cursor> read(ByteBuffer in) {
     byte[] id = new byte[count(in)];
     in.get(id);
     long createdAtMs = varlong(in);
@@ -130,7 +127,7 @@ final class CursorFormat {
       for (int partitions = count(in); partitions > 0; partitions--) {
         TopicPartition partition = new TopicPartition(topic, int32(in));
         int epoch = int32(in);
-        int leaderEpoch = hasLeaderEpochs ? int32(in) - 1 : -1;
+        int leaderEpoch = int32(in) - 1;
         if (places.put(partition, new Place(epoch, varlong(in), leaderEpoch)) != null) {
           return Optional.empty();
         }

@@ -89,10 +89,7 @@ public final class AckNotes implements AutoCloseable {
     return NoteFile.look(disk, broker).map(notes -> notes.get(group));
   }
 
-  /**
-   * Returns whether a whole file was found: false for data of an older build, or for a damaged
-   * file.
-   */
+  /** Returns whether a whole file was found: false for a missing or damaged file. */
   public boolean foundWhole() {
     return whole;
   }

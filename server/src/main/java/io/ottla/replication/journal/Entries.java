@@ -34,18 +34,13 @@ final class Entries {
   /**
    * An intact entry.
    *
-   * @param envelopeVersion 0 if the entry has no envelope, which means a configuration
+   * @param stamp empty if the entry has no envelope, which means a configuration
    * @param commitIndex the last index that the entry's leader knew to be committed, -1 without an
    *     envelope
    * @param nextPosition the position where the next entry begins
    */
   record IntactEntry(
-      long term,
-      long index,
-      byte envelopeVersion,
-      OptionalLong stamp,
-      long commitIndex,
-      int nextPosition) {}
+      long term, long index, OptionalLong stamp, long commitIndex, int nextPosition) {}
 
   /**
    * The properties of a wanted entry. They are cheap to check before the checksum.
@@ -137,18 +132,15 @@ final class Entries {
       long dataBytes = in.varint();
       int at = in.position;
       byte version = at < end ? in.bytes[at] : 0;
-      int headerBytes = Envelope.headerBytes(version);
-      if (headerBytes > 0 && dataBytes >= headerBytes && dataBytes <= end - at) {
+      if (version == Envelope.VERSION
+          && dataBytes >= Envelope.HEADER_BYTES
+          && dataBytes <= end - at) {
         ByteBuffer data = ByteBuffer.wrap(in.bytes);
-        OptionalLong stamp =
-            version == Envelope.VERSION
-                ? OptionalLong.of(data.getLong(at + Envelope.HEADER_BYTES_V1))
-                : OptionalLong.empty();
-        return new IntactEntry(
-            term, index, version, stamp, data.getLong(at + 1 + Long.BYTES), next);
+        OptionalLong stamp = OptionalLong.of(data.getLong(at + Envelope.STAMP_POSITION));
+        return new IntactEntry(term, index, stamp, data.getLong(at + 1 + Long.BYTES), next);
       }
     }
-    return new IntactEntry(term, index, (byte) 0, OptionalLong.empty(), -1, next);
+    return new IntactEntry(term, index, OptionalLong.empty(), -1, next);
   }
 
   /** Reads numbers one after the other. Returns -1 if there is no number. */

@@ -32,7 +32,7 @@ final class SegmentWalk {
   private long summedBytes;
   private long next;
   private long term;
-  private byte envelopeVersion;
+
   private OptionalLong stamp = OptionalLong.empty();
 
   private SegmentWalk(JournalFile segment, byte[] bytes) {
@@ -63,8 +63,7 @@ final class SegmentWalk {
         namedEndPosition = cutPosition;
       }
       term = found.get().term();
-      if (found.get().envelopeVersion() > 0) {
-        envelopeVersion = found.get().envelopeVersion();
+      if (found.get().stamp().isPresent()) {
         stamp = found.get().stamp();
       }
     }
@@ -147,14 +146,12 @@ final class SegmentWalk {
   Optional<String> committedBehind(long cutIndex) {
     long mostIndex = cutIndex + (bytes.length - cutPosition) / LEAST_ENTRY_BYTES + 1;
     EntryFilter wanted = wanted(cutIndex + 1, mostIndex);
-    boolean unstamped = stamp.isEmpty() && envelopeVersion == 0;
+
     int position =
-        unstamped && cutPosition > 0 ? Entries.plausibleEnd(bytes, cutPosition) : cutPosition;
+        stamp.isEmpty() && cutPosition > 0 ? Entries.plausibleEnd(bytes, cutPosition) : cutPosition;
     while ((position = nextFrom(position, wanted)) >= 0) {
       IntactEntry entry = Entries.beginAt(bytes, position, wanted).orElseThrow();
-      if (entry.envelopeVersion() >= envelopeVersion
-          && entry.commitIndex() >= cutIndex
-          && entry.commitIndex() < entry.index()) {
+      if (entry.commitIndex() >= cutIndex && entry.commitIndex() < entry.index()) {
         return Optional.of(
             "entry " + cutIndex + " is damaged and was committed, says entry " + entry.index());
       }

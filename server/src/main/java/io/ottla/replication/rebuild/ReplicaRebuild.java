@@ -233,15 +233,12 @@ public final class ReplicaRebuild {
     return disk.exists(path) ? disk.readAll(path) : new byte[0];
   }
 
-  /**
-   * Returns the directories to remove; empty if the list is damaged. An older build wrote the list
-   * without a checksum.
-   */
+  /** Returns the directories to remove; empty if the list is damaged. */
   private Optional<List<Path>> readOwned() throws IOException {
     String text = new String(disk.readAll(ready()), StandardCharsets.UTF_8);
     int sumAt = text.lastIndexOf('#');
     String lines = sumAt < 1 ? text : text.substring(0, sumAt - 1);
-    if (sumAt >= 0 && !text.endsWith(sumLine(lines))) {
+    if (sumAt < 1 || !text.endsWith(sumLine(lines))) {
       return Optional.empty();
     }
     List<Path> owned = new ArrayList<>();

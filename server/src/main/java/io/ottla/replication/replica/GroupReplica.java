@@ -19,7 +19,6 @@ import java.time.InstantSource;
 import java.util.Collection;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
@@ -173,7 +172,7 @@ public final class GroupReplica extends JournalledState {
             round.term(),
             commitIndex,
             appendTimes.next(),
-            OptionalLong.of(stamps.of(round.term())),
+            stamps.of(round.term()),
             round.getContent());
     return TransactionContext.newBuilder()
         .setStateMachine(this)

@@ -1,6 +1,5 @@
 package io.ottla.broker.identity;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -111,23 +110,12 @@ class BrokerHomesTest {
   }
 
   @Test
-  void aChoiceOfPortsIsKeptAndAnOlderFileHasNone() throws IOException {
+  void aChoiceOfPortsIsKept() throws IOException {
     BrokerHomes homes = created(1);
-    assertThat(homes.kafkaPort()).hasValue(KafkaPorts.NONE);
+    assertThat(homes.kafkaPort()).isEqualTo(KafkaPorts.NONE);
 
     homes.listenOn(9192);
-    assertThat(reopened().kafkaPort()).hasValue(9192);
-
-    for (String name : List.of(ClusterFiles.NAME, ClusterFiles.COPY_NAME)) {
-      Path path = DATA.resolve("c1").resolve(name);
-      String text = new String(disk.readAll(path), UTF_8);
-      String body = text.substring(0, text.indexOf(",\n  \"kafka_port\""));
-      disk.writeDurably(path, SealedJson.sealed(body).getBytes(UTF_8));
-    }
-    disk.deleteTree(place(1).resolve("broker.json"));
-    disk.deleteTree(place(1).resolve("broker.copy"));
-    BrokerHomes older = reopened();
-    assertThat(older.kafkaPort()).isEmpty();
+    assertThat(reopened().kafkaPort()).isEqualTo(9192);
   }
 
   @Test
@@ -245,7 +233,7 @@ class BrokerHomesTest {
   }
 
   @Test
-  void whatAnOlderBuildSetAsideStaysAsItsOrderIsNotKnown() throws IOException {
+  void aDirectoryWithoutANumberIsNotOursAndStays() throws IOException {
     created(3);
     for (int month = 1; month <= 5; month++) {
       disk.createDirectories(
@@ -256,8 +244,10 @@ class BrokerHomesTest {
 
     List<SetAsideDirectory> shown = reopened().setAside();
 
-    assertThat(shown).hasSize(6);
-    assertThat(shown.getFirst().since()).isEqualTo(Instant.parse("2026-01-01T00:00:00Z"));
+    assertThat(shown).hasSize(1);
+    assertThat(disk.list(DATA.resolve("c1")))
+        .filteredOn(path -> path.toString().endsWith("older-copy"))
+        .hasSize(5);
     assertThat(shown.getLast().reason()).isEqualTo("no-identity");
   }
 
@@ -280,7 +270,7 @@ class BrokerHomesTest {
   @Test
   void whatWasSetAsideTakesThePlaceAndWhatStoodThereIsSetAside() throws IOException {
     created(1);
-    Path aside = DATA.resolve("c1/broker-1.set-aside-20260101T000000Z-no-identity");
+    Path aside = DATA.resolve("c1/broker-1.set-aside-0001-20260101T000000Z-no-identity");
     disk.rename(place(1), aside);
     disk.createDirectories(place(1).resolve("topics/stray"));
     disk.open(aside.resolve("mark"), Disk.OpenMode.CREATE).close();

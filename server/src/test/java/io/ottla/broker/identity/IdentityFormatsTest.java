@@ -14,7 +14,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -57,12 +56,12 @@ class IdentityFormatsTest {
         ClusterFile.ClusterStage.READY,
         new ClusterIdentity(id(2), 1, "c1", "logs/c1", 3, 168, id(3), brokers, 100),
         List.of(new Home(1, id(4), 8, false, "/data")),
-        OptionalInt.of(9092),
+        9092,
         Optional.of(new ClusterFile.Recovered(true, 1_000)));
   }
 
   private void add(String name, Record file) {
-    SealedJson<Record> json = SealedJson.of(disk, Record.class, Record.class, same -> same);
+    SealedJson<Record> json = new SealedJson<>(disk, Record.class);
     golden.add(name, json.encode(file));
   }
 

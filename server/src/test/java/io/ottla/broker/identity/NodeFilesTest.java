@@ -1,6 +1,5 @@
 package io.ottla.broker.identity;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.disk.ForgetfulDisk;
@@ -15,19 +14,6 @@ import org.junit.jupiter.api.Test;
 class NodeFilesTest {
   private static final Path HOME = Path.of("/data").toAbsolutePath();
   private static final int CUTS = 200;
-
-  @Test
-  void aFileWithoutStartsIsThatOfANodeWhichHasHadNone() throws IOException {
-    ForgetfulDisk disk = new ForgetfulDisk();
-    disk.createDirectoriesDurably(HOME);
-    NodeFile file = new NodeFiles(disk, HOME).open();
-    String text = new String(disk.readAll(HOME.resolve("node.json")), UTF_8);
-    String older = SealedJson.sealed(text.substring(0, text.indexOf(",\n  \"starts\"")));
-    disk.writeDurably(HOME.resolve("node.json"), older.getBytes(UTF_8));
-    disk.delete(HOME.resolve("node.copy"));
-
-    assertThat(new NodeFiles(disk, HOME).open()).isEqualTo(file);
-  }
 
   /** Otherwise, this node would listen to the replaced one again, which may have an old vote. */
   @Test

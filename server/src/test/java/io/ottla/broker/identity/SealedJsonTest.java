@@ -17,11 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class SealedJsonTest {
   private final SealedJson<DeploymentFile> json =
-      SealedJson.of(
-          new SystemDisk(),
-          DeploymentFile.class,
-          DeploymentFile.Version1.class,
-          DeploymentFile.Version1::upgrade);
+      new SealedJson<>(new SystemDisk(), DeploymentFile.class);
   private final DeploymentFile value =
       new DeploymentFile(2, 2, new UUID(7, 8), 5, 3, List.of("c1", "sub/c2-ä"));
   private Path path;
@@ -33,39 +29,28 @@ class SealedJsonTest {
 
   @Test
   void whatIsWrittenIsReadAgain() throws IOException {
-    json.write(path, value);
+    json.write(List.of(path), value);
 
-    assertThat(json.read(path).value()).contains(value);
-    assertThat(json.holds(path, value)).isTrue();
+    assertThat(json.read(path)).contains(value);
+
     assertThat(Files.readString(path)).contains("\"next_cluster_number\" : 3");
   }
 
   @Test
   void everyChangedBitAndEveryMissingTailIsDamage() throws IOException {
-    json.write(path, value);
+    json.write(List.of(path), value);
     byte[] whole = Files.readAllBytes(path);
 
     for (int bit = 0; bit < whole.length * 8; bit++) {
       byte[] flipped = whole.clone();
       flipped[bit / 8] ^= (byte) (1 << bit % 8);
       Files.write(path, flipped);
-      assertThat(json.read(path).value()).as("bit %d", bit).isEmpty();
+      assertThat(copies(path).areLost()).as("bit %d", bit).isTrue();
     }
     for (int length = 0; length < whole.length; length++) {
       Files.write(path, Arrays.copyOf(whole, length));
-      assertThat(json.read(path).damage()).as("length %d", length).isPresent();
+      assertThat(copies(path).areLost()).as("length %d", length).isTrue();
     }
-  }
-
-  @Test
-  void aFileOfAnOlderBuildIsAcceptedAndToBeWrittenAnew() throws IOException {
-    Files.writeString(
-        path, "{\"version\":1,\"next_cluster_number\":4,\"log_directories\":[\"c1\",\"c1\"]}");
-
-    assertThat(json.read(path))
-        .isInstanceOfSatisfying(
-            IdentityRead.Whole.class, whole -> assertThat(whole.isCurrent()).isFalse());
-    assertThat(json.read(path).value().orElseThrow().logDirectories()).containsExactly("c1");
   }
 
   @Test
@@ -73,7 +58,7 @@ class SealedJsonTest {
     String body = "{\n  \"version\" : 9,\n  \"unheard_of\" : true";
     Files.write(path, SealedJson.sealed(body).getBytes(UTF_8));
 
-    assertThatThrownBy(() -> json.read(path))
+    assertThatThrownBy(() -> copies(path))
         .isInstanceOf(NewerFormatException.class)
         .hasMessageContaining("nothing was touched");
   }
@@ -82,7 +67,30 @@ class SealedJsonTest {
   void whatCannotBeReadIsNotMissing() throws IOException {
     Files.createDirectory(path);
 
-    assertThat(json.read(path)).isInstanceOf(IdentityRead.Unreadable.class);
-    assertThat(json.read(path.resolveSibling("other"))).isInstanceOf(IdentityRead.Missing.class);
+    assertThatThrownBy(copies(path)::requireReadable).isInstanceOf(IOException.class);
+    assertThat(copies(path).areLost()).isTrue();
+    assertThat(copies(path.resolveSibling("other")).areLost()).isFalse();
+  }
+
+  @Test
+  void theNewestCopyMendsAllThatCanBeWritten() throws IOException {
+    DeploymentFile newer = value.next(4, List.of());
+    Path blocked =
+        Files.createDirectories(path.resolveSibling("blocked").resolve("full")).getParent();
+    List<Path> paths =
+        List.of(path, path.resolveSibling("newer"), path.resolveSibling("missing"), blocked);
+    json.write(paths.subList(0, 1), value);
+    json.write(paths.subList(1, 2), newer);
+
+    var copies = Copies.read(json, paths);
+    copies.mend(paths, copies.newest(DeploymentFile::revision).orElseThrow(), false);
+
+    assertThat(Copies.read(json, paths).whole().values()).containsExactly(newer, newer, newer);
+    assertThatThrownBy(() -> copies.mend(List.of(blocked), newer, false))
+        .isInstanceOf(IOException.class);
+  }
+
+  private Copies<DeploymentFile> copies(Path one) throws IOException {
+    return Copies.read(json, List.of(one));
   }
 }

@@ -91,7 +91,7 @@ class FoundingTest {
           true,
           GrowthWord.NONE,
           0,
-          Optional.empty());
+          Map.of());
     }
   }
 

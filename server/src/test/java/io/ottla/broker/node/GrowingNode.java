@@ -165,7 +165,7 @@ final class GrowingNode {
         true,
         growth.map(Growth::word).orElse(GrowthWord.NONE),
         0,
-        Optional.empty());
+        Map.of());
   }
 
   /** Notes that another node has taken a lost one's place. */

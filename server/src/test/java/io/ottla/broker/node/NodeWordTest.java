@@ -5,12 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.broker.identity.NodeFile;
 import io.ottla.broker.identity.NodeStarts;
-import io.ottla.metadata.BrokerIdentity;
-import io.ottla.metadata.ClusterIdentity;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -39,7 +37,7 @@ class NodeWordTest {
         true,
         GrowthWord.NONE,
         0,
-        Optional.empty());
+        Map.of());
   }
 
   @Test
@@ -58,26 +56,6 @@ class NodeWordTest {
     NodeFile newOne = file(List.of(1));
 
     assertThat(word(DEPLOYMENT, List.of(NEW, OTHER), List.of()).knowsReplaced(newOne)).isFalse();
-  }
-
-  @Test
-  void whatAnOlderBuildDoesNotSayIsLeftOpen() throws IOException {
-    String said = new String(NodeJson.write(word(DEPLOYMENT, List.of(OWN), List.of())), UTF_8);
-    String older = said.replaceAll(",\"kafka\":[^,}]*", "");
-
-    assertThat(older).isNotEqualTo(said);
-    assertThat(NodeJson.readWord(UTF_8.encode(older)).kafka()).isEmpty();
-    String listed =
-        "{\"applied_index\":1,\"next_cluster_number\":1,\"clusters\":[{\"made_on\":[1],\"identity\":"
-            + new String(NodeJson.write(identity()), UTF_8)
-            + "}],\"deleted\":[],\"replacements\":[],\"tokens\":\"\"}";
-    DeploymentView view = NodeJson.read(UTF_8.encode(listed), DeploymentView.class);
-    assertThat(view.clusters().getFirst().kafkaPort()).isEmpty();
-  }
-
-  private static ClusterIdentity identity() {
-    return new ClusterIdentity(
-        OWN, 0, "c1", "c1", 3, 168, OTHER, List.of(new BrokerIdentity(1, "h", 1, 0)), 0);
   }
 
   /** Otherwise, the nodes that are upgraded last would take the others for gone. */

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
@@ -63,7 +64,7 @@ class WitnessTest {
           true,
           GrowthWord.NONE,
           0,
-          Optional.empty());
+          Map.of());
     }
 
     void hear(List<NodeWord> words) {

@@ -16,7 +16,6 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -45,26 +44,6 @@ class SequenceWindowTest {
       while (sequences.size() > keep) {
         floor = sequences.pollFirstEntry().getKey();
       }
-    }
-
-    /** As the first version of the checkpoint had it. */
-    byte[] bytesOfLongs(long lastUsedMs) throws IOException {
-      ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-      DataOutputStream out = new DataOutputStream(bytes);
-      out.writeLong(lastUsedMs);
-      out.writeLong(floor);
-      out.writeInt(sequences.size());
-      for (Map.Entry<Long, SequenceProgress> entry : sequences.entrySet()) {
-        SequenceProgress progress = entry.getValue();
-        out.writeLong(entry.getKey());
-        out.writeLong(progress.mark().line());
-        out.writeLong(progress.mark().checksum());
-        out.writeLong(progress.firstOffset());
-        out.writeLong(progress.lastOffset());
-        out.writeLong(progress.count());
-        out.writeLong(progress.timestampMs());
-      }
-      return bytes.toByteArray();
     }
   }
 
@@ -99,9 +78,7 @@ class SequenceWindowTest {
           window.keepLast(keep);
           model.keepLast(keep);
         }
-        if (random.nextInt(1500) == 0) {
-          window = new SequenceWindow(ofLongs(model.bytesOfLongs(7)), memory);
-        }
+
         if (random.nextInt(700) == 0) {
           window = new SequenceWindow(read(bytes(window.snapshot())), memory);
         }
@@ -304,10 +281,5 @@ class SequenceWindowTest {
 
   private static SequenceWindow.Snapshot read(byte[] bytes) throws IOException {
     return SequenceWindow.Snapshot.readFrom(new DataInputStream(new ByteArrayInputStream(bytes)));
-  }
-
-  private static SequenceWindow.Snapshot ofLongs(byte[] bytes) throws IOException {
-    return SequenceWindow.Snapshot.readFromV1(
-        new DataInputStream(new ByteArrayInputStream(bytes)), ProducerMemory.unlimited().open());
   }
 }

@@ -103,14 +103,13 @@ class PartitionMetadataTest {
   }
 
   @Test
-  void anOlderBuildsFileWithoutAChecksumIsReadAndWrittenAnew() throws IOException {
+  void aFileWithoutItsChecksumIsWrittenAnew() throws IOException {
     String text = new String(whole, UTF_8);
-    byte[] older = text.substring(0, text.indexOf("crc32c: ")).getBytes(UTF_8);
-    write(PLAIN, older);
+    byte[] cut = text.substring(0, text.indexOf("crc32c: ")).getBytes(UTF_8);
+    write(PLAIN, cut);
 
-    assertThat(PartitionMetadata.read(disk, PLAIN))
-        .contains(new PartitionMetadata(LIKED, "liked", 0, 1, 1L << 16));
-    assertServedAndMended(PLAIN, "older");
+    assertThat(PartitionMetadata.read(disk, PLAIN)).isEmpty();
+    assertServedAndMended(PLAIN, "cut");
   }
 
   @Test

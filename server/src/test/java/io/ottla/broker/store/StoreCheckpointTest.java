@@ -7,8 +7,6 @@ import io.ottla.broker.sequence.ProducerClaim;
 import io.ottla.broker.sequence.ProducerClaim.Mark;
 import io.ottla.broker.sequence.ProducerClaim.ProducerKey;
 import io.ottla.broker.sequence.ProducerMemory;
-import io.ottla.broker.sequence.SequenceProgress;
-import io.ottla.broker.sequence.SequenceWindow;
 import io.ottla.broker.store.DataCommand.Append;
 import io.ottla.broker.store.DataCommand.CreatePartition;
 import io.ottla.broker.store.DataCommand.ShortenProducers;
@@ -17,8 +15,6 @@ import io.ottla.log.batch.Compression;
 import io.ottla.log.batch.RecordBatchBuilder;
 import io.ottla.log.segment.OpenFiles;
 import io.ottla.replication.group.Entry;
-import java.io.ByteArrayOutputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -61,29 +57,6 @@ class StoreCheckpointTest {
     whole.close();
     restarted.close();
     assertThat(memory.heldBytes()).isZero();
-  }
-
-  @Test
-  void aCheckpointOfTheFirstVersionIsRead() throws IOException {
-    PartitionStore store = open("old", Optional.empty());
-    create(store);
-    store.apply(entry(append(5)));
-    byte[] now = checkpoint(store);
-    byte[] old = ofFirstVersion(now, 7);
-    store.close();
-
-    PartitionStore read = open("old", Optional.of(old));
-
-    byte[] again = checkpoint(read);
-    assertThat(again[0]).isEqualTo((byte) 2);
-    StoreCheckpoint known = StoreCheckpoint.read(1, again);
-    var windows = known.parts().getFirst().producers().windows();
-    SequenceWindow window =
-        new SequenceWindow(windows.get(ProducerKey.ofHttp(3)), ProducerMemory.unlimited().open());
-    assertThat(window.find(7)).isEqualTo(new SequenceProgress(new Mark(2, 99), 0, 5, 3, 1_000));
-    assertThat(window.isForgotten(4)).isTrue();
-    assertThat(window.lastUsedMs()).isEqualTo(77);
-    read.close();
   }
 
   /** So an older version can go on as long as no Kafka client has come. */
@@ -144,48 +117,6 @@ class StoreCheckpointTest {
     store.apply(entry(new DataCommand.ExpireProducers(List.of(0L, 1L, 2L))));
     assertThat(store.hasRoomFor(TOPIC, 0, ProducerKey.ofHttp(producer))).isTrue();
     store.close();
-  }
-
-  /** The same with the producers as the first version wrote them: one, with one sequence. */
-  private static byte[] ofFirstVersion(byte[] bytes, long sequence) throws IOException {
-    ByteBuffer in = ByteBuffer.wrap(bytes);
-    ByteArrayOutputStream old = new ByteArrayOutputStream();
-    DataOutputStream out = new DataOutputStream(old);
-    in.get();
-    out.writeByte(1);
-    out.writeInt(in.getInt());
-    while (in.hasRemaining()) {
-      byte tag = in.get();
-      byte[] body = new byte[in.getInt()];
-      in.get(body);
-      byte[] section = tag == 3 ? producersOfFirstVersion(sequence) : body;
-      out.writeByte(tag);
-      out.writeInt(section.length);
-      out.write(section);
-    }
-    return old.toByteArray();
-  }
-
-  private static byte[] producersOfFirstVersion(long sequence) throws IOException {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    DataOutputStream out = new DataOutputStream(bytes);
-    out.writeInt(0); // nobody expired
-    out.writeInt(1);
-    out.writeLong(TOPIC.getMostSignificantBits());
-    out.writeLong(TOPIC.getLeastSignificantBits());
-    out.writeInt(0);
-    out.writeInt(1);
-    out.writeLong(3);
-    out.writeShort(0);
-    out.writeByte(0);
-    for (long number : new long[] {77, 4}) { // last used, floor
-      out.writeLong(number);
-    }
-    out.writeInt(1);
-    for (long number : new long[] {sequence, 2, 99, 0, 5, 3, 1_000}) {
-      out.writeLong(number);
-    }
-    return bytes.toByteArray();
   }
 
   private PartitionStore open(String broker, Optional<byte[]> checkpoint) throws IOException {

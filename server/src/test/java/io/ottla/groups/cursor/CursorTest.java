@@ -34,16 +34,8 @@ class CursorTest {
     assertThat(Cursor.decode(text)).contains(SAMPLE);
   }
 
-  /** Cursors of earlier builds, which had no leader epochs. */
   @Test
-  void anOlderCursorIsRead() {
-    TreeMap<TopicPartition, Cursor.Place> places = new TreeMap<>(SAMPLE.places());
-    places.replaceAll((_, place) -> new Cursor.Place(place.epoch(), place.nextOffset(), -1));
-    assertThat(
-            Cursor.decode(
-                "AQE3gND6mbQyAv_________7AAAAAAAAAAIBAQURAAAAAAAAAAEAAAAAAAAAAgIAA4CAgICAIAkEAJzr"
-                    + "Cx0"))
-        .contains(SAMPLE.at(places));
+  void aPackedCursorWithoutLeaderEpochsIsRead() {
 
     TreeMap<TopicPartition, Cursor.Place> many = new TreeMap<>();
     for (int i = 0; i < 64; i++) {

@@ -84,7 +84,8 @@ class ClustersTest {
 
   @Test
   void showsWhatWasSetAside() throws IOException {
-    Path aside = served.directory().resolve("c1/broker-2.set-aside-20260102T030405Z-older-copy");
+    Path aside =
+        served.directory().resolve("c1/broker-2.set-aside-0001-20260102T030405Z-older-copy");
     assertThat(api.get("/cluster/c1").ok(200).get("set_aside")).isEmpty();
     Files.createDirectories(aside.resolve("topics"));
     Files.write(aside.resolve("topics/some"), new byte[10]);

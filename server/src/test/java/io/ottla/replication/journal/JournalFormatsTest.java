@@ -27,8 +27,8 @@ class JournalFormatsTest {
   @Test
   void envelopesNotesAndCheckpointsKeepTheirBytes() throws IOException {
     disk.createDirectories(BROKER);
-    addEnvelope("an entry without a stamp", OptionalLong.empty());
-    addEnvelope("an entry with a stamp", OptionalLong.of(6));
+
+    addEnvelope("an entry with a stamp", 6);
 
     new CutNote(40, 7).write(disk, BROKER.resolve("current"));
     addFile(BROKER.resolve("cut"));
@@ -56,7 +56,7 @@ class JournalFormatsTest {
         GROUP, new GroupNote(end, TermIndex.valueOf(7, 40), 8, OptionalLong.of(9), members));
   }
 
-  private void addEnvelope(String title, OptionalLong stamp) {
+  private void addEnvelope(String title, long stamp) {
     Envelope envelope = new Envelope(3, 4, 5, stamp, ByteString.copyFromUtf8("payload"));
     golden.add(title, envelope.toBytes().toByteArray());
   }
