@@ -136,7 +136,7 @@ class RoomsTest {
     "org.apache.kafka, kafka",
     "org.apache.ratis, replication",
     "org.pcollections, metadata",
-    "org.slf4j, access peer log replication catalog broker http kafka server",
+    "org.slf4j, loop access peer log replication catalog broker http kafka server",
     "org.sqlite, catalog",
     "org.xerial.snappy, log",
     "picocli, server cli demo benchmarks torture",

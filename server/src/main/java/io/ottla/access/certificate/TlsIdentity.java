@@ -1,5 +1,6 @@
 package io.ottla.access.certificate;
 
+import io.ottla.loop.RecurringTask;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -8,9 +9,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
@@ -36,9 +34,7 @@ public final class TlsIdentity implements AutoCloseable {
   private final ClientAuthorities authorities = new ClientAuthorities();
   private final SSLContext context;
   private final List<WatchedFiles> watched = new ArrayList<>();
-  private final ScheduledExecutorService watch =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().daemon().name("tls-watch").factory());
+  private final RecurringTask watch = new RecurringTask("tls-watch", LOOK_EVERY, this::look);
 
   /** The time of the last warning that the certificate expires. Used by the watch only. */
   private Instant warned = Instant.EPOCH;
@@ -68,10 +64,7 @@ public final class TlsIdentity implements AutoCloseable {
     for (WatchedFiles each : identity.watched) {
       each.readIfChanged();
     }
-    long everyMillis = LOOK_EVERY.toMillis();
-    var _ =
-        identity.watch.scheduleWithFixedDelay(
-            identity::look, everyMillis, everyMillis, TimeUnit.MILLISECONDS);
+    identity.watch.start(Thread.ofPlatform().daemon());
     return identity;
   }
 
@@ -124,6 +117,6 @@ public final class TlsIdentity implements AutoCloseable {
 
   @Override
   public void close() {
-    watch.shutdownNow();
+    watch.close();
   }
 }

@@ -2,11 +2,11 @@ package io.ottla.broker.append;
 
 import io.ottla.broker.append.Share.Events;
 import io.ottla.broker.append.Share.Finished;
-import io.ottla.broker.loop.Loop;
 import io.ottla.broker.store.DataCommand;
 import io.ottla.broker.store.Outcome;
 import io.ottla.broker.store.Outcome.Reason;
 import io.ottla.log.batch.RecordBatch;
+import io.ottla.loop.Loop;
 import io.ottla.replication.group.ReplicationGroup;
 import io.ottla.replication.group.ReplicationGroup.Leadership;
 import io.ottla.replication.group.ReplicationGroup.RoundOutcome;

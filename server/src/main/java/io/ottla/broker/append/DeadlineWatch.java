@@ -1,6 +1,6 @@
 package io.ottla.broker.append;
 
-import io.ottla.broker.loop.Loop;
+import io.ottla.loop.Loop;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;

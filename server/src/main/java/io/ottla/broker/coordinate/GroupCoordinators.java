@@ -6,7 +6,6 @@ import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.coordinate.ConsumerLookup.FoundConsumer;
 import io.ottla.broker.coordinate.CoordinatorRunner.GrantedValue;
-import io.ottla.broker.loop.Loop;
 import io.ottla.broker.produce.Partitioner;
 import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.serve.ServingCluster;
@@ -15,6 +14,7 @@ import io.ottla.broker.time.GuardedClock;
 import io.ottla.groups.GroupReply.Forgotten;
 import io.ottla.groups.GroupReply.MemberName;
 import io.ottla.groups.GroupRequest;
+import io.ottla.loop.RecurringTask;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -23,8 +23,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -42,7 +40,7 @@ public final class GroupCoordinators implements AutoCloseable {
   private final TopicDirectory directory;
   private final Function<ServingCluster, GuardedClock> clocks;
   private final Map<RunnerKey, CoordinatorRunner> runners = new ConcurrentHashMap<>();
-  private final CountDownLatch closed = new CountDownLatch(1);
+  private final RecurringTask timer = new RecurringTask("group-sessions", TICK, this::turn);
   private long ticks; // used only by the loop's thread
 
   private record RunnerKey(UUID clusterId, int dataGroup) {}
@@ -66,7 +64,7 @@ public final class GroupCoordinators implements AutoCloseable {
   static GroupCoordinators start(
       TopicDirectory directory, Function<ServingCluster, GuardedClock> clocks) {
     GroupCoordinators coordinators = new GroupCoordinators(directory, clocks);
-    Loop.on(Thread.ofVirtual(), "group-sessions", coordinators::turn).start();
+    coordinators.timer.start(Thread.ofVirtual());
     return coordinators;
   }
 
@@ -89,16 +87,12 @@ public final class GroupCoordinators implements AutoCloseable {
         _ -> new CoordinatorRunner(directory, cluster, dataGroup, clocks.apply(cluster)));
   }
 
-  private boolean turn() throws InterruptedException {
-    if (closed.await(TICK.toNanos(), TimeUnit.NANOSECONDS)) {
-      return false;
-    }
+  private void turn() {
     tick();
     ticks++;
     if (ticks % TICKS_PER_LOOK_FOR_STRAYS == 0) {
       Thread.ofVirtual().name("stray-consumers").start(this::forgetStrays);
     }
-    return true;
   }
 
   /** Starts a timer step in every coordinator whose data group has a leader. */
@@ -193,7 +187,7 @@ public final class GroupCoordinators implements AutoCloseable {
 
   @Override
   public void close() {
-    closed.countDown();
+    timer.close();
     runners.values().forEach(CoordinatorRunner::close);
   }
 }

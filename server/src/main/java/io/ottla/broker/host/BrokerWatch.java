@@ -1,9 +1,9 @@
 package io.ottla.broker.host;
 
-import io.ottla.broker.loop.RecurringTask;
 import io.ottla.broker.space.Ballast;
 import io.ottla.broker.space.SpaceWatch;
 import io.ottla.disk.Disk;
+import io.ottla.loop.RecurringTask;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.ottla.broker.host;
 
-import io.ottla.broker.loop.Loop;
 import io.ottla.broker.upkeep.Nudge;
 import io.ottla.catalog.CatalogSnapshot;
+import io.ottla.loop.Loop;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 

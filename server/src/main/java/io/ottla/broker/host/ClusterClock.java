@@ -1,10 +1,10 @@
 package io.ottla.broker.host;
 
-import io.ottla.broker.loop.RecurringTask;
 import io.ottla.broker.time.ClockFile;
 import io.ottla.broker.time.GuardedClock;
 import io.ottla.broker.time.TimeSource;
 import io.ottla.disk.Disk;
+import io.ottla.loop.RecurringTask;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,11 +2,11 @@ package io.ottla.broker.host;
 
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.identity.BrokerHomes;
-import io.ottla.broker.loop.RecurringTask;
 import io.ottla.broker.store.LedReplica;
 import io.ottla.broker.store.PartitionConfig;
 import io.ottla.broker.store.PartitionReplica;
 import io.ottla.groups.state.Group;
+import io.ottla.loop.RecurringTask;
 import io.ottla.metadata.CleanupPolicy;
 import io.ottla.metadata.ClusterIdentity;
 import io.ottla.metadata.ClusterView;

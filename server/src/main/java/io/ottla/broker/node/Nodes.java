@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.broker.identity.NodeFile;
 import io.ottla.broker.identity.NodeFiles;
-import io.ottla.broker.loop.Loop;
 import io.ottla.broker.node.DeploymentState.Result;
+import io.ottla.loop.Loop;
 import io.ottla.metadata.ClusterIdentity;
 import io.ottla.peer.PeerConnection;
 import io.ottla.peer.PeerServer;

@@ -2,7 +2,6 @@ package io.ottla.broker.observe;
 
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.coordinate.CoordinatorRunner.GroupPositions;
-import io.ottla.broker.loop.Loop;
 import io.ottla.broker.offset.DescribeOffsets;
 import io.ottla.broker.offset.OffsetsResult;
 import io.ottla.broker.offset.OffsetsResult.PartitionProgress;
@@ -11,6 +10,7 @@ import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.groups.state.Group;
 import io.ottla.groups.state.TopicPartition;
+import io.ottla.loop.Loop;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,6 +1,5 @@
 package io.ottla.broker.upkeep;
 
-import io.ottla.broker.loop.RecurringTask;
 import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.serve.PartitionHolds;
 import io.ottla.broker.serve.ServingCluster;
@@ -14,6 +13,7 @@ import io.ottla.broker.time.GuardedClock;
 import io.ottla.log.batch.Compression;
 import io.ottla.log.batch.CorruptBatchException;
 import io.ottla.log.segment.SegmentSummary;
+import io.ottla.loop.RecurringTask;
 import io.ottla.metadata.Topic;
 import io.ottla.replication.group.ReplicationGroup.Leadership;
 import java.io.IOException;

@@ -1,12 +1,12 @@
 package io.ottla.broker.upkeep;
 
-import io.ottla.broker.loop.Loop;
 import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.store.DataCommand;
 import io.ottla.broker.store.LedReplica;
 import io.ottla.broker.store.PartitionConfig;
 import io.ottla.broker.store.PartitionId;
+import io.ottla.loop.Loop;
 import io.ottla.metadata.ClusterView;
 import io.ottla.metadata.MetadataCommand;
 import io.ottla.metadata.Topic;

@@ -1,11 +1,11 @@
 package io.ottla.broker.upkeep;
 
-import io.ottla.broker.loop.RecurringTask;
 import io.ottla.broker.store.PartitionReplica;
 import io.ottla.broker.store.PartitionStore;
 import io.ottla.log.LogRepair;
 import io.ottla.log.LogRepair.ScrubPoint;
 import io.ottla.log.LogRepair.Scrubbed;
+import io.ottla.loop.RecurringTask;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;

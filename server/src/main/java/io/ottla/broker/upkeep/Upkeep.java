@@ -1,11 +1,11 @@
 package io.ottla.broker.upkeep;
 
-import io.ottla.broker.loop.RecurringTask;
 import io.ottla.broker.sequence.ProducerMemory;
 import io.ottla.broker.serve.PartitionHolds;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.store.PartitionStore;
 import io.ottla.broker.time.GuardedClock;
+import io.ottla.loop.RecurringTask;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.function.BooleanSupplier;

@@ -12,6 +12,7 @@ import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.reply.SlowClients.WatchedClient;
 import io.ottla.http.request.Permission;
+import io.ottla.loop.RecurringTask;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -21,9 +22,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,9 +41,7 @@ public final class Admission implements AutoCloseable {
   /** The requests under way of callers with limits, by the id of their credentials. */
   private final OwnerCounts<String> underWay = new OwnerCounts<>();
 
-  private final ScheduledExecutorService watch =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().daemon().name("admission").factory());
+  private final RecurringTask watch = new RecurringTask("admission", LOOK_EVERY, this::look);
 
   /**
    * A caller with a request under way.
@@ -62,10 +58,7 @@ public final class Admission implements AutoCloseable {
   public static Admission start(Entrance entrance) {
     Admission admission = new Admission(entrance);
     if (!entrance.isOpen()) {
-      long everyMillis = LOOK_EVERY.toMillis();
-      var _ =
-          admission.watch.scheduleWithFixedDelay(
-              admission::look, everyMillis, everyMillis, TimeUnit.MILLISECONDS);
+      admission.watch.start(Thread.ofPlatform().daemon());
     }
     return admission;
   }
@@ -188,22 +181,17 @@ public final class Admission implements AutoCloseable {
   }
 
   private void look() {
-    try {
-      inside.forEach(
-          (client, each) -> {
-            if (!each.mayStay().getAsBoolean()) {
-              LOG.info(
-                  "connection closed, its caller may not stay: caller={}", each.caller().name());
-              client.disconnect();
-            }
-          });
-    } catch (RuntimeException | Error e) {
-      LOG.error("callers were not looked at", e);
-    }
+    inside.forEach(
+        (client, each) -> {
+          if (!each.mayStay().getAsBoolean()) {
+            LOG.info("connection closed, its caller may not stay: caller={}", each.caller().name());
+            client.disconnect();
+          }
+        });
   }
 
   @Override
   public void close() {
-    watch.shutdownNow();
+    watch.close();
   }
 }

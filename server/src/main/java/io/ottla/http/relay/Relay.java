@@ -13,14 +13,13 @@ import io.ottla.http.reply.ClientWatch;
 import io.ottla.http.reply.CopiedAnswer;
 import io.ottla.http.reply.SlowClients;
 import io.ottla.http.reply.SlowClients.WatchedClient;
+import io.ottla.loop.RecurringTask;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -43,7 +42,7 @@ public final class Relay implements AutoCloseable {
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private static final long PAUSE_MILLIS = 20;
-  private static final long LOOK_EVERY_MILLIS = 100;
+  private static final Duration LOOK_EVERY = Duration.ofMillis(100);
   private static final Duration PROOF_LIMIT = Duration.ofSeconds(2);
 
   /** Up to this size, a body is kept until its request is answered, and may be sent again. */
@@ -53,9 +52,7 @@ public final class Relay implements AutoCloseable {
   private final SlowClients slowClients;
   private final PassedRequests counts;
   private final Map<ConnectionContext, Upstream> upstreams = new ConcurrentHashMap<>();
-  private final ScheduledExecutorService watch =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().daemon().name("relay-watch").factory());
+  private final RecurringTask watch = new RecurringTask("relay-watch", LOOK_EVERY, this::look);
 
   private Relay(Nodes nodes, SlowClients slowClients, PassedRequests counts) {
     this.nodes = nodes;
@@ -66,9 +63,7 @@ public final class Relay implements AutoCloseable {
   /** Begins to look after connections to the leading node, and counts what they carry. */
   public static Relay start(Nodes nodes, SlowClients slowClients, PassedRequests counts) {
     Relay relay = new Relay(nodes, slowClients, counts);
-    var _ =
-        relay.watch.scheduleWithFixedDelay(
-            relay::look, LOOK_EVERY_MILLIS, LOOK_EVERY_MILLIS, TimeUnit.MILLISECONDS);
+    relay.watch.start(Thread.ofPlatform().daemon());
     return relay;
   }
 
@@ -77,20 +72,16 @@ public final class Relay implements AutoCloseable {
    * and never do so.
    */
   private void look() {
-    try {
-      OptionalInt leading = nodes.leadingNode();
-      if (leading.isPresent()) {
-        upstreams.forEach(
-            (client, upstream) -> {
-              if (upstream.node() != leading.getAsInt()
-                  && upstream.hasHadTime()
-                  && upstreams.remove(client, upstream)) {
-                upstream.close();
-              }
-            });
-      }
-    } catch (RuntimeException | Error e) {
-      LOG.error("connections to the leading node were not looked at", e);
+    OptionalInt leading = nodes.leadingNode();
+    if (leading.isPresent()) {
+      upstreams.forEach(
+          (client, upstream) -> {
+            if (upstream.node() != leading.getAsInt()
+                && upstream.hasHadTime()
+                && upstreams.remove(client, upstream)) {
+              upstream.close();
+            }
+          });
     }
   }
 
@@ -350,7 +341,7 @@ public final class Relay implements AutoCloseable {
 
   @Override
   public void close() {
-    watch.shutdownNow();
+    watch.close();
     upstreams.values().forEach(Upstream::close);
   }
 }

@@ -7,21 +7,18 @@ import io.ottla.broker.answer.Appended;
 import io.ottla.broker.memory.MemoryShare;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.problem.Problem;
+import io.ottla.loop.RecurringTask;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Closes the connections of clients that do not send or receive in time. A request has to arrive
@@ -45,7 +42,6 @@ import org.slf4j.LoggerFactory;
  * thread writes the 408, which is timed like any other answer.
  */
 public final class SlowClients implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(SlowClients.class);
   private static final Problem TIMED_OUT =
       Problem.of(408, "request_timeout", "The request did not arrive in time.");
 
@@ -60,9 +56,7 @@ public final class SlowClients implements AutoCloseable {
   private final SocketQueues queues = new SocketQueues();
   private final HttpTimeouts limits;
   private final LongSupplier nanoTime;
-  private final ScheduledExecutorService watch =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().daemon().name("slow-clients").factory());
+  private final RecurringTask watch;
 
   /** The requests that are arriving, by the thread that reads them. */
   private final ConcurrentHashMap<Thread, WatchedClient> arriving = new ConcurrentHashMap<>();
@@ -170,7 +164,8 @@ public final class SlowClients implements AutoCloseable {
     }
   }
 
-  private SlowClients(HttpTimeouts limits, LongSupplier nanoTime) {
+  private SlowClients(HttpTimeouts limits, LongSupplier nanoTime, Duration lookEvery) {
+    this.watch = new RecurringTask("slow-clients", lookEvery, this::look);
     this.limits = limits;
     this.nanoTime = nanoTime;
     this.lookedAtNanos = new AtomicLong(nanoTime.getAsLong());
@@ -188,11 +183,8 @@ public final class SlowClients implements AutoCloseable {
    * @param lookEvery the pause between two looks
    */
   public static SlowClients start(HttpTimeouts limits, LongSupplier nanoTime, Duration lookEvery) {
-    SlowClients slowClients = new SlowClients(limits, nanoTime);
-    long everyNanos = lookEvery.toNanos();
-    var _ =
-        slowClients.watch.scheduleWithFixedDelay(
-            slowClients::look, everyNanos, everyNanos, TimeUnit.NANOSECONDS);
+    SlowClients slowClients = new SlowClients(limits, nanoTime, lookEvery);
+    slowClients.watch.start(Thread.ofPlatform().daemon());
     return slowClients;
   }
 
@@ -290,14 +282,9 @@ public final class SlowClients implements AutoCloseable {
         .ifPresent(entry -> close(entry.getKey()));
   }
 
-  /** Looks for slow clients. Catches every failure, as it would end the repeated looks. */
   private void look() {
-    try {
-      giveUp(limits.arrival(), TIMED_OUT);
-      closeStalled(limits.piece());
-    } catch (RuntimeException | Error e) {
-      LOG.error("slow clients were not looked at", e);
-    }
+    giveUp(limits.arrival(), TIMED_OUT);
+    closeStalled(limits.piece());
   }
 
   /**
@@ -369,6 +356,6 @@ public final class SlowClients implements AutoCloseable {
 
   @Override
   public void close() {
-    watch.shutdownNow();
+    watch.close();
   }
 }

@@ -3,14 +3,12 @@ package io.ottla.http.tls;
 import io.helidon.common.tls.Tls;
 import io.ottla.access.certificate.TlsIdentity;
 import io.ottla.http.admission.AddressShares;
+import io.ottla.loop.RecurringTask;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,9 +25,7 @@ public final class Handshakes implements AutoCloseable {
 
   private final AddressShares connections;
   private final Duration patience;
-  private final ScheduledExecutorService watch =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().daemon().name("tls-handshakes").factory());
+  private final RecurringTask watch = new RecurringTask("tls-handshakes", LOOK_EVERY, this::look);
 
   /** The handshakes by their threads. A handshake that fails stays here until the next look. */
   private final ConcurrentHashMap<Thread, Handshake> underWay = new ConcurrentHashMap<>();
@@ -49,10 +45,7 @@ public final class Handshakes implements AutoCloseable {
    */
   public static Handshakes start(AddressShares connections, Duration patience) {
     Handshakes handshakes = new Handshakes(connections, patience);
-    long everyMillis = LOOK_EVERY.toMillis();
-    var _ =
-        handshakes.watch.scheduleWithFixedDelay(
-            handshakes::look, everyMillis, everyMillis, TimeUnit.MILLISECONDS);
+    handshakes.watch.start(Thread.ofPlatform().daemon());
     return handshakes;
   }
 
@@ -102,16 +95,12 @@ public final class Handshakes implements AutoCloseable {
   }
 
   private void look() {
-    try {
-      forgetFailed();
-      long nowNanos = System.nanoTime();
-      for (Handshake handshake : underWay.values()) {
-        if (nowNanos - handshake.sinceNanos() > patience.toNanos()) {
-          end(handshake.socket());
-        }
+    forgetFailed();
+    long nowNanos = System.nanoTime();
+    for (Handshake handshake : underWay.values()) {
+      if (nowNanos - handshake.sinceNanos() > patience.toNanos()) {
+        end(handshake.socket());
       }
-    } catch (RuntimeException | Error e) {
-      LOG.error("handshakes were not looked at", e);
     }
   }
 
@@ -126,6 +115,6 @@ public final class Handshakes implements AutoCloseable {
 
   @Override
   public void close() {
-    watch.shutdownNow();
+    watch.close();
   }
 }

@@ -1,11 +1,11 @@
 package io.ottla.kafka.server;
 
-import io.ottla.broker.loop.Loop;
 import io.ottla.broker.port.KafkaPorts;
 import io.ottla.broker.serve.Entrances;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.kafka.request.Seat;
+import io.ottla.loop.Loop;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -3,6 +3,7 @@ package io.ottla.kafka.server;
 import io.ottla.access.caller.Network;
 import io.ottla.access.caller.OwnerCounts;
 import io.ottla.kafka.wire.ClientTimes;
+import io.ottla.loop.RecurringTask;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -10,9 +11,6 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,9 +45,7 @@ final class ConnectionWatch implements AutoCloseable {
         }
       };
 
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().daemon().name("kafka-clients").factory());
+  private final RecurringTask thread = new RecurringTask("kafka-clients", LOOK_EVERY, this::look);
 
   /**
    * The limits of all connections.
@@ -69,10 +65,7 @@ final class ConnectionWatch implements AutoCloseable {
 
   static ConnectionWatch start(ConnectionLimits limits) {
     ConnectionWatch watch = new ConnectionWatch(limits);
-    long everyMillis = LOOK_EVERY.toMillis();
-    var _ =
-        watch.thread.scheduleWithFixedDelay(
-            watch::look, everyMillis, everyMillis, TimeUnit.MILLISECONDS);
+    watch.thread.start(Thread.ofPlatform().daemon());
     return watch;
   }
 
@@ -126,18 +119,14 @@ final class ConnectionWatch implements AutoCloseable {
   }
 
   private void look() {
-    try {
-      for (KafkaConnection connection : watched) {
-        if (isLate(connection)) {
-          LOG.debug("connection closed, its client is late: {}", connection.wire().client());
-          connection.close();
-        } else if (!connection.caller().mayStay()) {
-          LOG.info("connection closed, its caller may not stay: {}", connection.wire().client());
-          connection.close();
-        }
+    for (KafkaConnection connection : watched) {
+      if (isLate(connection)) {
+        LOG.debug("connection closed, its client is late: {}", connection.wire().client());
+        connection.close();
+      } else if (!connection.caller().mayStay()) {
+        LOG.info("connection closed, its caller may not stay: {}", connection.wire().client());
+        connection.close();
       }
-    } catch (RuntimeException | Error e) {
-      LOG.error("connections were not looked at", e);
     }
   }
 
@@ -151,6 +140,6 @@ final class ConnectionWatch implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.shutdownNow();
+    thread.close();
   }
 }

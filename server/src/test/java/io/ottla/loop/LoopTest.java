@@ -1,4 +1,4 @@
-package io.ottla.broker.loop;
+package io.ottla.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;

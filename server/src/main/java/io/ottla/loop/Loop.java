@@ -1,4 +1,4 @@
-package io.ottla.broker.loop;
+package io.ottla.loop;
 
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;

@@ -1,9 +1,0 @@
-/**
- * Background work that lasts as long as its owner. A {@link io.ottla.broker.loop.Loop} has a thread
- * of its own, which no failure of a turn ends. A {@link io.ottla.broker.loop.RecurringTask} is a
- * loop with pauses. Called by the owner of the work; independent of what the work does.
- */
-@NullMarked
-package io.ottla.broker.loop;
-
-import org.jspecify.annotations.NullMarked;
