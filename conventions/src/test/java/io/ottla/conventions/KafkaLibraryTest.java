@@ -15,12 +15,12 @@ import org.junit.jupiter.api.Test;
 class KafkaLibraryTest {
   private static final Pattern INTERNAL =
       Pattern.compile(
-          "^import (?:static )?org\\.apache\\.kafka\\.(?!common\\.(?:message|protocol|Uuid)\\b)",
+          "^import (?:static"
+              + " )?org\\.apache\\.kafka\\.(?!common\\.(?:message|protocol|requests|Uuid)\\b)",
           Pattern.MULTILINE);
 
   /** The classes that know more of the library. The last one is for the training run only. */
-  private static final List<String> KNOW_MORE =
-      List.of("Records.java", "Refusals.java", "KafkaLoad.java");
+  private static final List<String> KNOW_MORE = List.of("Records.java", "KafkaLoad.java");
 
   private final SourceTree tree = SourceTree.read();
 

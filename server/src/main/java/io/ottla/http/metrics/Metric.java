@@ -48,7 +48,7 @@ enum Metric {
   KAFKA_ERRORS(
       COUNTER,
       "ottla_kafka_errors_total",
-      "Answers to Kafka's clients with an error, by the first one in each.",
+      "Answers to Kafka's clients with an error, by one error of each.",
       "api",
       "error"),
   KAFKA_FAILURES(

@@ -12,6 +12,9 @@ import org.apache.kafka.common.message.DeleteAclsResponseData.DeleteAclsFilterRe
 import org.apache.kafka.common.message.DescribeAclsRequestData;
 import org.apache.kafka.common.message.DescribeAclsResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.CreateAclsResponse;
+import org.apache.kafka.common.requests.DeleteAclsResponse;
+import org.apache.kafka.common.requests.DescribeAclsResponse;
 
 /**
  * Refuses all requests about lists of rights, as a Kafka without an authorizer does. Tools know
@@ -25,20 +28,25 @@ final class Acls {
 
   static Response describe(Call<DescribeAclsRequestData> call) {
     return new Response.Ready(
-        new DescribeAclsResponseData().setErrorCode(ERROR).setErrorMessage(REASON));
+        new DescribeAclsResponse(
+            new DescribeAclsResponseData().setErrorCode(ERROR).setErrorMessage(REASON),
+            call.version()));
   }
 
   static Response create(Call<CreateAclsRequestData> call) {
     var refused = new AclCreationResult().setErrorCode(ERROR).setErrorMessage(REASON);
     return new Response.Ready(
-        new CreateAclsResponseData()
-            .setResults(Collections.nCopies(call.body().creations().size(), refused)));
+        new CreateAclsResponse(
+            new CreateAclsResponseData()
+                .setResults(Collections.nCopies(call.body().creations().size(), refused))));
   }
 
   static Response delete(Call<DeleteAclsRequestData> call) {
     var refused = new DeleteAclsFilterResult().setErrorCode(ERROR).setErrorMessage(REASON);
     return new Response.Ready(
-        new DeleteAclsResponseData()
-            .setFilterResults(Collections.nCopies(call.body().filters().size(), refused)));
+        new DeleteAclsResponse(
+            new DeleteAclsResponseData()
+                .setFilterResults(Collections.nCopies(call.body().filters().size(), refused)),
+            call.version()));
   }
 }

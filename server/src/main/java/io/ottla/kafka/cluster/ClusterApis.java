@@ -5,6 +5,7 @@ import io.ottla.kafka.request.Response;
 import java.util.List;
 import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.requests.ListPartitionReassignmentsResponse;
 
 /** The rows of the table of APIs by which clients find their way in a cluster. */
 public final class ClusterApis {
@@ -25,6 +26,8 @@ public final class ClusterApis {
 
   /** Answers that no partition is being moved. A partition keeps its replicas for ever. */
   private static Response noReassignments() {
-    return new Response.Ready(new ListPartitionReassignmentsResponseData().setErrorMessage(null));
+    return new Response.Ready(
+        new ListPartitionReassignmentsResponse(
+            new ListPartitionReassignmentsResponseData().setErrorMessage(null)));
   }
 }

@@ -7,6 +7,7 @@ import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.DescribeClusterResponse;
 
 /** Answers which brokers a cluster has. Stateless. */
 final class DescribeCluster implements Handler<DescribeClusterRequestData> {
@@ -22,9 +23,10 @@ final class DescribeCluster implements Handler<DescribeClusterRequestData> {
             .setEndpointType(call.body().endpointType());
     if (call.body().endpointType() != BROKERS) {
       return new Response.Ready(
-          answer
-              .setErrorCode(Errors.MISMATCHED_ENDPOINT_TYPE.code())
-              .setErrorMessage("this port belongs to a broker; there are no others"));
+          new DescribeClusterResponse(
+              answer
+                  .setErrorCode(Errors.MISMATCHED_ENDPOINT_TYPE.code())
+                  .setErrorMessage("this port belongs to a broker; there are no others")));
     }
     Brokers brokers = Brokers.of(cluster);
     brokers
@@ -39,11 +41,12 @@ final class DescribeCluster implements Handler<DescribeClusterRequestData> {
                             .setHost(each.host())
                             .setPort(each.port().orElseThrow())));
     return new Response.Ready(
-        answer
-            .setControllerId(brokers.controller())
-            .setClusterAuthorizedOperations(
-                call.body().includeClusterAuthorizedOperations()
-                    ? Operations.onCluster(call.client().principal().rights(), cluster.name())
-                    : Operations.NOT_ASKED));
+        new DescribeClusterResponse(
+            answer
+                .setControllerId(brokers.controller())
+                .setClusterAuthorizedOperations(
+                    call.body().includeClusterAuthorizedOperations()
+                        ? Operations.onCluster(call.client().principal().rights(), cluster.name())
+                        : Operations.NOT_ASKED)));
   }
 }

@@ -16,6 +16,7 @@ import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
+import org.apache.kafka.common.requests.DescribeTopicPartitionsResponse;
 
 /**
  * Answers what {@link Metadata} knows of topics, sorted by name and in pages. A page ends at a
@@ -43,18 +44,20 @@ final class DescribeTopicPartitions implements Handler<DescribeTopicPartitionsRe
     for (MetadataResponseTopic topic : topics) {
       int from = topic.name().equals(firstTopic) ? firstPartition : 0;
       if (room == 0) {
-        return new Response.Ready(answer.setNextCursor(cursor(topic, from)));
+        return new Response.Ready(
+            new DescribeTopicPartitionsResponse(answer.setNextCursor(cursor(topic, from))));
       }
       List<MetadataResponsePartition> partitions = topic.partitions();
       int first = Math.min(from, partitions.size());
       int end = Math.min(partitions.size(), first + room);
       answer.topics().add(described(topic, partitions.subList(first, end)));
       if (end < partitions.size()) {
-        return new Response.Ready(answer.setNextCursor(cursor(topic, end)));
+        return new Response.Ready(
+            new DescribeTopicPartitionsResponse(answer.setNextCursor(cursor(topic, end))));
       }
       room -= end - first;
     }
-    return new Response.Ready(answer);
+    return new Response.Ready(new DescribeTopicPartitionsResponse(answer));
   }
 
   private static Cursor cursor(MetadataResponseTopic topic, int partition) {

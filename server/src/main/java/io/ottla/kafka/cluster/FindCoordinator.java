@@ -12,6 +12,7 @@ import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.FindCoordinatorResponse;
 
 /**
  * Answers which broker coordinates a consumer group: the leader of the group's data group.
@@ -35,16 +36,17 @@ final class FindCoordinator implements Handler<FindCoordinatorRequestData> {
               .distinct()
               .map(key -> coordinator(call, brokers, key))
               .toList();
-      return new Response.Ready(answer.setCoordinators(found));
+      return new Response.Ready(new FindCoordinatorResponse(answer.setCoordinators(found)));
     }
     Coordinator found = coordinator(call, brokers, asked.key());
     return new Response.Ready(
-        answer
-            .setErrorCode(found.errorCode())
-            .setErrorMessage(found.errorMessage())
-            .setNodeId(found.nodeId())
-            .setHost(found.host())
-            .setPort(found.port()));
+        new FindCoordinatorResponse(
+            answer
+                .setErrorCode(found.errorCode())
+                .setErrorMessage(found.errorMessage())
+                .setNodeId(found.nodeId())
+                .setHost(found.host())
+                .setPort(found.port())));
   }
 
   private static Coordinator coordinator(

@@ -26,6 +26,7 @@ import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.MetadataResponse;
 
 /**
  * Answers which brokers there are, and which of them lead the partitions of topics. A client may
@@ -54,16 +55,17 @@ final class Metadata implements Handler<MetadataRequestData> {
   public Response handle(Call<MetadataRequestData> call) {
     MetadataResponseData answer = answer(call);
     if (!call.body().allowAutoTopicCreation()) {
-      return new Response.Ready(answer);
+      return new Response.Ready(new MetadataResponse(answer, call.version()));
     }
     if (call.seat().isLedElsewhere()
         && named(answer, Errors.LEADER_NOT_AVAILABLE).stream()
             .anyMatch(topic -> firstUse.wouldCreate(call, topic))) {
       // Clients ask any broker, and turn to another one only if the connection ends.
-      return new Response.Last(answer);
+      return new Response.Last(new MetadataResponse(answer, call.version()));
     }
     List<String> missing = named(answer, Errors.UNKNOWN_TOPIC_OR_PARTITION);
-    return new Response.Ready(missing.isEmpty() ? answer : afterUse(call, missing));
+    return new Response.Ready(
+        new MetadataResponse(missing.isEmpty() ? answer : afterUse(call, missing), call.version()));
   }
 
   /** Returns the names with this error of which clients may create topics. */

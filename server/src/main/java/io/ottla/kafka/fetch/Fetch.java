@@ -18,6 +18,7 @@ import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.FetchResponse;
 
 /**
  * Answers Fetch. Every answer is whole: there are no sessions in which a client names only what has
@@ -38,7 +39,8 @@ final class Fetch implements Handler<FetchRequestData> {
     FetchRequestData request = call.body();
     if (request.sessionId() != 0 && request.sessionEpoch() > 0) {
       return new Response.Ready(
-          new FetchResponseData().setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code()));
+          FetchResponse.of(
+              new FetchResponseData().setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code())));
     }
     Fetching fetching =
         call.useCases()
@@ -63,7 +65,7 @@ final class Fetch implements Handler<FetchRequestData> {
     try {
       FetchResponseData answer = new FetchAnswer(call).of(fetching.read(lease));
       answered = true;
-      return new Response.Ready(answer, lease::close);
+      return new Response.Ready(FetchResponse.of(answer), lease::close);
     } finally {
       if (!answered) {
         lease.close();

@@ -16,6 +16,7 @@ import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
 import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsTopicResponse;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ListOffsetsResponse;
 
 /** Answers ListOffsets: offsets by time, and the ends of partitions. */
 final class ListOffsets implements Handler<ListOffsetsRequestData> {
@@ -39,7 +40,8 @@ final class ListOffsets implements Handler<ListOffsetsRequestData> {
       }
       topics.add(new ListOffsetsTopicResponse().setName(topic.name()).setPartitions(partitions));
     }
-    return new Response.Ready(new ListOffsetsResponseData().setTopics(topics));
+    return new Response.Ready(
+        new ListOffsetsResponse(new ListOffsetsResponseData().setTopics(topics)));
   }
 
   private static ListOffsetsPartitionResponse answer(

@@ -14,6 +14,7 @@ import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.EpochEndOffset;
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.OffsetForLeaderTopicResult;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.OffsetsForLeaderEpochResponse;
 
 /**
  * Answers OffsetForLeaderEpoch, by which consumers check after a change of leader that nothing they
@@ -32,7 +33,7 @@ final class OffsetForLeaderEpoch implements Handler<OffsetForLeaderEpochRequestD
           .topics()
           .add(new OffsetForLeaderTopicResult().setTopic(topic.topic()).setPartitions(partitions));
     }
-    return new Response.Ready(answer);
+    return new Response.Ready(new OffsetsForLeaderEpochResponse(answer));
   }
 
   private static EpochEndOffset answer(

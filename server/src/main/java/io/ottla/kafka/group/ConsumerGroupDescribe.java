@@ -23,6 +23,7 @@ import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.Assignm
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.DescribedGroup;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.TopicPartitions;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ConsumerGroupDescribeResponse;
 
 /**
  * Describes groups of the consumer protocol (KIP-848). Clients ask for others in another way after
@@ -35,12 +36,13 @@ final class ConsumerGroupDescribe implements Handler<ConsumerGroupDescribeReques
   @Override
   public Response handle(Call<ConsumerGroupDescribeRequestData> call) {
     return new Response.Ready(
-        new ConsumerGroupDescribeResponseData()
-            .setGroups(
-                call.body().groupIds().stream()
-                    .distinct()
-                    .map(name -> describe(call, name))
-                    .toList()));
+        new ConsumerGroupDescribeResponse(
+            new ConsumerGroupDescribeResponseData()
+                .setGroups(
+                    call.body().groupIds().stream()
+                        .distinct()
+                        .map(name -> describe(call, name))
+                        .toList())));
   }
 
   private static DescribedGroup describe(Call<ConsumerGroupDescribeRequestData> call, String name) {

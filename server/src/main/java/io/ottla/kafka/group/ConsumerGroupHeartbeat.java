@@ -26,6 +26,7 @@ import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData.Assignment;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData.TopicPartitions;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ConsumerGroupHeartbeatResponse;
 
 /**
  * Answers the members of the consumer protocol (KIP-848), which join, change and leave by their
@@ -76,11 +77,13 @@ final class ConsumerGroupHeartbeat implements Handler<ConsumerGroupHeartbeatRequ
       return refused(error, error.message());
     }
     return new Response.Ready(
-        new ConsumerGroupHeartbeatResponseData()
-            .setMemberId(memberId)
-            .setMemberEpoch(place.get().epoch())
-            .setHeartbeatIntervalMs(ConsumerCoordinator.HEARTBEAT_MS)
-            .setAssignment(place.get().assigned().map(ConsumerGroupHeartbeat::of).orElse(null)));
+        new ConsumerGroupHeartbeatResponse(
+            new ConsumerGroupHeartbeatResponseData()
+                .setMemberId(memberId)
+                .setMemberEpoch(place.get().epoch())
+                .setHeartbeatIntervalMs(ConsumerCoordinator.HEARTBEAT_MS)
+                .setAssignment(
+                    place.get().assigned().map(ConsumerGroupHeartbeat::of).orElse(null))));
   }
 
   private static Errors error(Refusal refusal) {
@@ -117,8 +120,9 @@ final class ConsumerGroupHeartbeat implements Handler<ConsumerGroupHeartbeatRequ
 
   private static Response refused(Errors error, String message) {
     return new Response.Ready(
-        new ConsumerGroupHeartbeatResponseData()
-            .setErrorCode(error.code())
-            .setErrorMessage(message));
+        new ConsumerGroupHeartbeatResponse(
+            new ConsumerGroupHeartbeatResponseData()
+                .setErrorCode(error.code())
+                .setErrorMessage(message)));
   }
 }

@@ -11,6 +11,7 @@ import org.apache.kafka.common.message.DeleteGroupsResponseData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
 import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResultCollection;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.DeleteGroupsResponse;
 
 /** Deletes groups without active members, with their commits. Stateless. */
 final class DeleteGroups implements Handler<DeleteGroupsRequestData> {
@@ -25,7 +26,8 @@ final class DeleteGroups implements Handler<DeleteGroupsRequestData> {
                   GroupErrors.elsewhere(call.seat(), name).orElseGet(() -> delete(call, name));
               results.add(new DeletableGroupResult().setGroupId(name).setErrorCode(error.code()));
             });
-    return new Response.Ready(new DeleteGroupsResponseData().setResults(results));
+    return new Response.Ready(
+        new DeleteGroupsResponse(new DeleteGroupsResponseData().setResults(results)));
   }
 
   private static Errors delete(Call<DeleteGroupsRequestData> call, String name) {

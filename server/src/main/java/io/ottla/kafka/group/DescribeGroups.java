@@ -17,6 +17,7 @@ import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroup;
 import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroupMember;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.DescribeGroupsResponse;
 
 /**
  * Describes groups with their members. Members that poll over HTTP look like Kafka's, so that tools
@@ -29,12 +30,13 @@ final class DescribeGroups implements Handler<DescribeGroupsRequestData> {
   @Override
   public Response handle(Call<DescribeGroupsRequestData> call) {
     return new Response.Ready(
-        new DescribeGroupsResponseData()
-            .setGroups(
-                call.body().groups().stream()
-                    .distinct()
-                    .map(name -> describe(call, name))
-                    .toList()));
+        new DescribeGroupsResponse(
+            new DescribeGroupsResponseData()
+                .setGroups(
+                    call.body().groups().stream()
+                        .distinct()
+                        .map(name -> describe(call, name))
+                        .toList())));
   }
 
   private static DescribedGroup describe(Call<DescribeGroupsRequestData> call, String name) {

@@ -9,6 +9,7 @@ import java.util.Optional;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.HeartbeatResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.HeartbeatResponse;
 
 /** Keeps a member's session alive, and tells the member when to join again. Stateless. */
 final class Heartbeat implements Handler<HeartbeatRequestData> {
@@ -17,7 +18,8 @@ final class Heartbeat implements Handler<HeartbeatRequestData> {
     HeartbeatRequestData asked = call.body();
     Errors error =
         GroupErrors.elsewhere(call.seat(), asked.groupId()).orElseGet(() -> heartbeat(call));
-    return new Response.Ready(new HeartbeatResponseData().setErrorCode(error.code()));
+    return new Response.Ready(
+        new HeartbeatResponse(new HeartbeatResponseData().setErrorCode(error.code())));
   }
 
   private static Errors heartbeat(Call<HeartbeatRequestData> call) {

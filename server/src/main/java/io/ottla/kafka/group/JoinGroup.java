@@ -17,6 +17,7 @@ import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.JoinGroupResponseData.JoinGroupResponseMember;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.JoinGroupResponse;
 
 /** Lets a client join a group. The answer comes when all members have joined. Stateless. */
 final class JoinGroup implements Handler<JoinGroupRequestData> {
@@ -37,20 +38,24 @@ final class JoinGroup implements Handler<JoinGroupRequestData> {
     JoinGroupRequestData asked = call.body();
     Optional<Errors> elsewhere = GroupErrors.elsewhere(call.seat(), asked.groupId());
     if (elsewhere.isPresent()) {
-      return new Response.Ready(refused(call, elsewhere.get(), asked.memberId()));
+      return new Response.Ready(
+          new JoinGroupResponse(refused(call, elsewhere.get(), asked.memberId()), call.version()));
     }
     ClassicRequest.Join request = request(call);
     var answer =
         call.useCases().groupMembership(call.rights()).join(call.seat().cluster(), request);
     return new Response.Ready(
-        GroupErrors.value(answer)
-            .map(joined -> joined(call, joined))
-            .orElseGet(
-                () -> {
-                  Errors error = GroupErrors.of(answer);
-                  boolean getsId = error == Errors.MEMBER_ID_REQUIRED;
-                  return refused(call, error, getsId ? request.newMemberId() : asked.memberId());
-                }));
+        new JoinGroupResponse(
+            GroupErrors.value(answer)
+                .map(joined -> joined(call, joined))
+                .orElseGet(
+                    () -> {
+                      Errors error = GroupErrors.of(answer);
+                      boolean getsId = error == Errors.MEMBER_ID_REQUIRED;
+                      return refused(
+                          call, error, getsId ? request.newMemberId() : asked.memberId());
+                    }),
+            call.version()));
   }
 
   private static ClassicRequest.Join request(Call<JoinGroupRequestData> call) {

@@ -15,6 +15,7 @@ import org.apache.kafka.common.message.LeaveGroupRequestData.MemberIdentity;
 import org.apache.kafka.common.message.LeaveGroupResponseData;
 import org.apache.kafka.common.message.LeaveGroupResponseData.MemberResponse;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.LeaveGroupResponse;
 
 /** Removes members from their group, each with a result of its own. Stateless. */
 final class LeaveGroup implements Handler<LeaveGroupRequestData> {
@@ -29,7 +30,9 @@ final class LeaveGroup implements Handler<LeaveGroupRequestData> {
         isBatched ? asked.members() : List.of(new MemberIdentity().setMemberId(asked.memberId()));
     Optional<Errors> elsewhere = GroupErrors.elsewhere(call.seat(), asked.groupId());
     if (elsewhere.isPresent()) {
-      return new Response.Ready(new LeaveGroupResponseData().setErrorCode(elsewhere.get().code()));
+      return new Response.Ready(
+          new LeaveGroupResponse(
+              new LeaveGroupResponseData().setErrorCode(elsewhere.get().code())));
     }
     var request =
         new ClassicRequest.Leave(
@@ -47,7 +50,8 @@ final class LeaveGroup implements Handler<LeaveGroupRequestData> {
         GroupErrors.value(answer).map(Left::results).orElse(List.of());
     if (!isBatched) {
       Errors one = results.isEmpty() ? error : error(results.getFirst());
-      return new Response.Ready(new LeaveGroupResponseData().setErrorCode(one.code()));
+      return new Response.Ready(
+          new LeaveGroupResponse(new LeaveGroupResponseData().setErrorCode(one.code())));
     }
     List<MemberResponse> responses = new ArrayList<>();
     for (int i = 0; i < results.size(); i++) {
@@ -58,7 +62,8 @@ final class LeaveGroup implements Handler<LeaveGroupRequestData> {
               .setErrorCode(error(results.get(i)).code()));
     }
     return new Response.Ready(
-        new LeaveGroupResponseData().setErrorCode(error.code()).setMembers(responses));
+        new LeaveGroupResponse(
+            new LeaveGroupResponseData().setErrorCode(error.code()).setMembers(responses)));
   }
 
   private static Errors error(Optional<ClassicRefusal> result) {

@@ -12,6 +12,7 @@ import java.util.List;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
+import org.apache.kafka.common.requests.ListGroupsResponse;
 
 /** Lists the groups that this broker coordinates. Clients ask all brokers. Stateless. */
 final class ListGroups implements Handler<ListGroupsRequestData> {
@@ -27,7 +28,9 @@ final class ListGroups implements Handler<ListGroupsRequestData> {
           .list(call.seat().cluster(), dataGroup.number())) {
         case Answer.Refused<List<CoordinatedGroup>>(Refusal refusal) -> {
           return new Response.Ready(
-              new ListGroupsResponseData().setErrorCode(GroupErrors.of(refusal.code()).code()));
+              new ListGroupsResponse(
+                  new ListGroupsResponseData()
+                      .setErrorCode(GroupErrors.of(refusal.code()).code())));
         }
         case Answer.Ok<List<CoordinatedGroup>>(List<CoordinatedGroup> groups) ->
             groups.stream()
@@ -37,7 +40,8 @@ final class ListGroups implements Handler<ListGroupsRequestData> {
                 .forEach(listed::add);
       }
     }
-    return new Response.Ready(new ListGroupsResponseData().setGroups(listed));
+    return new Response.Ready(
+        new ListGroupsResponse(new ListGroupsResponseData().setGroups(listed)));
   }
 
   private static ListedGroup listed(CoordinatedGroup group) {

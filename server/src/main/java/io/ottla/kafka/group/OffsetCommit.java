@@ -20,6 +20,7 @@ import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponsePartition;
 import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.OffsetCommitResponse;
 
 /** Commits offsets of a member, or of a client that is alone. Stateless. */
 final class OffsetCommit implements Handler<OffsetCommitRequestData> {
@@ -100,6 +101,7 @@ final class OffsetCommit implements Handler<OffsetCommitRequestData> {
               .setTopicId(topic.topicId())
               .setPartitions(partitions));
     }
-    return new Response.Ready(new OffsetCommitResponseData().setTopics(topics));
+    return new Response.Ready(
+        new OffsetCommitResponse(new OffsetCommitResponseData().setTopics(topics)));
   }
 }

@@ -16,6 +16,7 @@ import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResp
 import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponseTopic;
 import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponseTopicCollection;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.OffsetDeleteResponse;
 
 /** Removes commits in topics that no active member of the group reads. Stateless. */
 final class OffsetDelete implements Handler<OffsetDeleteRequestData> {
@@ -25,7 +26,8 @@ final class OffsetDelete implements Handler<OffsetDeleteRequestData> {
     Optional<Errors> elsewhere = GroupErrors.elsewhere(call.seat(), asked.groupId());
     if (elsewhere.isPresent()) {
       return new Response.Ready(
-          new OffsetDeleteResponseData().setErrorCode(elsewhere.get().code()));
+          new OffsetDeleteResponse(
+              new OffsetDeleteResponseData().setErrorCode(elsewhere.get().code())));
     }
     List<CommittedPartition> partitions = new ArrayList<>();
     for (var topic : asked.topics()) {
@@ -39,10 +41,13 @@ final class OffsetDelete implements Handler<OffsetDeleteRequestData> {
             .groupOffsets(call.rights())
             .forget(call.seat().cluster(), asked.groupId(), partitions);
     return new Response.Ready(
-        GroupErrors.value(answer)
-            .map(refusals -> answer(asked, refusals.iterator()))
-            .orElseGet(
-                () -> new OffsetDeleteResponseData().setErrorCode(GroupErrors.of(answer).code())));
+        new OffsetDeleteResponse(
+            GroupErrors.value(answer)
+                .map(refusals -> answer(asked, refusals.iterator()))
+                .orElseGet(
+                    () ->
+                        new OffsetDeleteResponseData()
+                            .setErrorCode(GroupErrors.of(answer).code()))));
   }
 
   private static OffsetDeleteResponseData answer(

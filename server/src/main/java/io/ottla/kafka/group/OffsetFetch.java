@@ -26,6 +26,7 @@ import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchRespon
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopic;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopics;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.OffsetFetchResponse;
 import org.jspecify.annotations.Nullable;
 
 /** Returns the commits of groups. A partition without a commit has the offset -1. Stateless. */
@@ -43,8 +44,10 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
     OffsetFetchRequestData asked = call.body();
     if (call.version() >= BATCHED) {
       return new Response.Ready(
-          new OffsetFetchResponseData()
-              .setGroups(asked.groups().stream().map(group -> fetch(call, group)).toList()));
+          new OffsetFetchResponse(
+              new OffsetFetchResponseData()
+                  .setGroups(asked.groups().stream().map(group -> fetch(call, group)).toList()),
+              call.version()));
     }
     OffsetFetchRequestGroup group = new OffsetFetchRequestGroup().setGroupId(asked.groupId());
     if (asked.topics() == null) {
@@ -61,7 +64,8 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
                               .setName(topic.name())
                               .setPartitionIndexes(topic.partitionIndexes())));
     }
-    return new Response.Ready(old(call.version(), group, fetch(call, group)));
+    return new Response.Ready(
+        new OffsetFetchResponse(old(call.version(), group, fetch(call, group)), call.version()));
   }
 
   private static OffsetFetchResponseGroup fetch(

@@ -15,6 +15,7 @@ import java.util.Optional;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.SyncGroupResponse;
 
 /** Gives a member its assignment, as soon as the leader of the group has made it. Stateless. */
 final class SyncGroup implements Handler<SyncGroupRequestData> {
@@ -23,7 +24,8 @@ final class SyncGroup implements Handler<SyncGroupRequestData> {
     SyncGroupRequestData asked = call.body();
     Optional<Errors> elsewhere = GroupErrors.elsewhere(call.seat(), asked.groupId());
     if (elsewhere.isPresent()) {
-      return new Response.Ready(new SyncGroupResponseData().setErrorCode(elsewhere.get().code()));
+      return new Response.Ready(
+          new SyncGroupResponse(new SyncGroupResponseData().setErrorCode(elsewhere.get().code())));
     }
     Map<String, Assignment> assignments = new HashMap<>();
     asked
@@ -46,10 +48,12 @@ final class SyncGroup implements Handler<SyncGroupRequestData> {
     var answer =
         call.useCases().groupMembership(call.rights()).sync(call.seat().cluster(), request);
     return new Response.Ready(
-        GroupErrors.value(answer)
-            .map(SyncGroup::synced)
-            .orElseGet(
-                () -> new SyncGroupResponseData().setErrorCode(GroupErrors.of(answer).code())));
+        new SyncGroupResponse(
+            GroupErrors.value(answer)
+                .map(SyncGroup::synced)
+                .orElseGet(
+                    () ->
+                        new SyncGroupResponseData().setErrorCode(GroupErrors.of(answer).code()))));
   }
 
   private static SyncGroupResponseData synced(Synced synced) {

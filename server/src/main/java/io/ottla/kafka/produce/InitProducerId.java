@@ -10,6 +10,7 @@ import io.ottla.kafka.request.Response;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.InitProducerIdResponse;
 
 /**
  * Gives a producer the id under which it numbers its batches. Each call gives a new id with epoch
@@ -22,7 +23,8 @@ final class InitProducerId implements Handler<InitProducerIdRequestData> {
     InitProducerIdResponseData answer =
         new InitProducerIdResponseData().setProducerEpoch((short) -1);
     if (call.body().transactionalId() != null) {
-      return new Response.Ready(answer.setErrorCode(Errors.UNSUPPORTED_VERSION.code()));
+      return new Response.Ready(
+          new InitProducerIdResponse(answer.setErrorCode(Errors.UNSUPPORTED_VERSION.code())));
     }
     if (call.seat().isLedElsewhere()) {
       // After an error, Java's client asks the same broker for ever. Without a connection, it asks
@@ -31,11 +33,12 @@ final class InitProducerId implements Handler<InitProducerIdRequestData> {
     }
     String cluster = call.seat().cluster().name();
     return new Response.Ready(
-        switch (call.useCases().allocateProducerId(call.rights()).allocate(cluster)) {
-          case Answer.Ok<Long>(Long id) -> answer.setProducerId(id).setProducerEpoch((short) 0);
-          case Answer.Refused<Long>(Refusal refusal) ->
-              answer.setErrorCode(errorOf(refusal.code()).code());
-        });
+        new InitProducerIdResponse(
+            switch (call.useCases().allocateProducerId(call.rights()).allocate(cluster)) {
+              case Answer.Ok<Long>(Long id) -> answer.setProducerId(id).setProducerEpoch((short) 0);
+              case Answer.Refused<Long>(Refusal refusal) ->
+                  answer.setErrorCode(errorOf(refusal.code()).code());
+            }));
   }
 
   private static Errors errorOf(RefusalCode code) {

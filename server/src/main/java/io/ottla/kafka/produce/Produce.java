@@ -16,6 +16,7 @@ import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ProduceResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,7 +75,9 @@ final class Produce implements Handler<ProduceRequestData> {
     return new Response.Pending(
         () -> {
           answer.complete(batches, pending.await());
-          return request.acks() == 0 ? answer.toNobody() : new Response.Ready(answer.body());
+          return request.acks() == 0
+              ? answer.toNobody()
+              : new Response.Ready(new ProduceResponse(answer.body()));
         });
   }
 

@@ -1,8 +1,8 @@
 package io.ottla.kafka.request;
 
-import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.requests.AbstractResponse;
 
-/** What becomes of a request. */
+/** The response to a request. */
 public sealed interface Response {
   /**
    * The answer.
@@ -10,9 +10,9 @@ public sealed interface Response {
    * @param written called once, when the answer has been written or will never be. The bytes that
    *     the answer refers to may be used again from then on
    */
-  record Ready(ApiMessage body, Runnable written) implements Response {
+  record Ready(AbstractResponse body, Runnable written) implements Response {
     /** Creates an answer that refers to no bytes that are used again. */
-    public Ready(ApiMessage body) {
+    public Ready(AbstractResponse body) {
       this(body, () -> {});
     }
   }
@@ -33,7 +33,7 @@ public sealed interface Response {
   }
 
   /** The answer, behind which the connection is closed, so that the client asks another broker. */
-  record Last(ApiMessage body) implements Response {}
+  record Last(AbstractResponse body) implements Response {}
 
   /** No answer, as the client has asked for none. */
   record Nothing() implements Response {}

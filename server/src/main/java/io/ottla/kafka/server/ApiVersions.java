@@ -14,6 +14,7 @@ import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersionCollection;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiVersionsResponse;
 
 /**
  * Tells clients which APIs there are, in which versions. Clients ask this first. Immutable.
@@ -49,13 +50,15 @@ final class ApiVersions implements Handler<ApiVersionsRequestData> {
         && !(SOFTWARE.matcher(asked.clientSoftwareName()).matches()
             && SOFTWARE.matcher(asked.clientSoftwareVersion()).matches())) {
       return new Response.Ready(
-          new ApiVersionsResponseData().setErrorCode(Errors.INVALID_REQUEST.code()));
+          new ApiVersionsResponse(
+              new ApiVersionsResponseData().setErrorCode(Errors.INVALID_REQUEST.code())));
     }
     ApiVersionCollection versions = new ApiVersionCollection();
     Stream.concat(Stream.of(own()), apis.stream().map(ApiVersions::versions))
         .sorted(Comparator.comparingInt(ApiVersion::apiKey))
         .forEach(versions::mustAdd);
-    return new Response.Ready(new ApiVersionsResponseData().setApiKeys(versions));
+    return new Response.Ready(
+        new ApiVersionsResponse(new ApiVersionsResponseData().setApiKeys(versions)));
   }
 
   /**

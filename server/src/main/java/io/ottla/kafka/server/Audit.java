@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
 
 /** Gets to know who changes what, and who is refused. Thread-safe. */
 @FunctionalInterface
@@ -61,4 +62,18 @@ public interface Audit {
 
   /** Takes note of an entry. Must not block. */
   void add(AuditNote entry);
+
+  /**
+   * Returns the error that stands for an answer; {@link Errors#NONE} if it has none. A denial comes
+   * first, so that no other error hides it.
+   */
+  static Errors errorOf(AbstractResponse answer) {
+    Errors chosen = Errors.NONE;
+    for (Errors error : answer.errorCounts().keySet()) {
+      if (chosen == Errors.NONE || DENIED.contains(error)) {
+        chosen = error;
+      }
+    }
+    return chosen;
+  }
 }

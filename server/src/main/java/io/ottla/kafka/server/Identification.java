@@ -24,6 +24,8 @@ import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.SaslAuthenticateResponse;
+import org.apache.kafka.common.requests.SaslHandshakeResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -132,12 +134,13 @@ final class Identification {
   /** Answers a request by which the client shows who it is; null for any other request. */
   @Nullable Response answer(ApiMessage request) throws InterruptedException {
     return switch (request) {
-      case SaslHandshakeRequestData asked -> new Response.Ready(sasl.handshake(asked));
+      case SaslHandshakeRequestData asked ->
+          new Response.Ready(new SaslHandshakeResponse(sasl.handshake(asked)));
       case SaslAuthenticateRequestData message -> {
         var answer = sasl.authenticate(message);
         refused = answer.errorCode() != Errors.NONE.code();
         knowBySasl();
-        yield new Response.Ready(answer);
+        yield new Response.Ready(new SaslAuthenticateResponse(answer));
       }
       default -> null;
     };

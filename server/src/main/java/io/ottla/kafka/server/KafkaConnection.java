@@ -23,6 +23,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.ApiVersionsResponse;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -247,7 +249,7 @@ final class KafkaConnection {
     FrameHead head = request.head;
     if (head.version() < api.lowest() || head.version() > api.highest()) {
       if (api.key() == ApiKeys.API_VERSIONS) {
-        return new Response.Ready(ApiVersions.unknownVersion());
+        return new Response.Ready(new ApiVersionsResponse(ApiVersions.unknownVersion()));
       }
       throw new InvalidFrameException(
           "%s has no version %d".formatted(api.key().name, head.version()));
@@ -340,14 +342,14 @@ final class KafkaConnection {
     @Override
     public void write(Response reply) throws IOException {
       switch (reply) {
-        case Response.Ready(ApiMessage body, Runnable written) -> {
+        case Response.Ready(AbstractResponse body, Runnable written) -> {
           try {
             write(body);
           } finally {
             written.run();
           }
         }
-        case Response.Last(ApiMessage body) -> {
+        case Response.Last(AbstractResponse body) -> {
           write(body);
           isAnsweredLast = true;
         }
@@ -359,15 +361,16 @@ final class KafkaConnection {
       }
     }
 
-    private void write(ApiMessage body) throws IOException {
+    private void write(AbstractResponse body) throws IOException {
       if (!pause.isZero()) {
-        Throttling.tell(pause, body);
+        body.maybeSetThrottleTimeMs(
+            Math.clamp(pause.plusMillis(1).toMillis(), 1, Integer.MAX_VALUE));
       }
-      Errors error = AnswerErrors.first(body);
+      Errors error = Audit.errorOf(body);
       note(error);
       // Clients that ask in a version that is too new understand the oldest one (KIP-511).
       short version = head.version() <= api.highest() ? head.version() : 0;
-      ReplyBuffer answer = ReplyBuffer.of(head.correlationId(), api.key(), version, body);
+      ReplyBuffer answer = ReplyBuffer.of(head.correlationId(), api.key(), version, body.data());
       answer.writeTo(wire, times);
       counts().answered(error, answer.sizeBytes());
       var _ = caller.meter().sent(answer.sizeBytes()); // the next request waits for it

@@ -18,7 +18,7 @@ public final class KafkaCounts {
    * @param nanos the time until each answer was written; its number of values is the number of
    *     requests
    * @param failures the requests that ended their connection
-   * @param errors the answers by the name of the first error that they have
+   * @param errors the answers by the name of their error; see {@link Audit#errorOf}
    */
   public record ApiCounts(
       Histogram nanos,

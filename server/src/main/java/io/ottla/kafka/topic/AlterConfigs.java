@@ -12,6 +12,7 @@ import org.apache.kafka.common.message.AlterConfigsRequestData.AlterConfigsResou
 import org.apache.kafka.common.message.AlterConfigsRequestData.AlterableConfig;
 import org.apache.kafka.common.message.AlterConfigsResponseData;
 import org.apache.kafka.common.message.AlterConfigsResponseData.AlterConfigsResourceResponse;
+import org.apache.kafka.common.requests.AlterConfigsResponse;
 
 /**
  * Replaces the settings of topics, as older clients do. A setting that is not given gets its usual
@@ -43,7 +44,7 @@ final class AlterConfigs implements Handler<AlterConfigsRequestData> {
                   .setErrorCode(outcome.error().code())
                   .setErrorMessage(outcome.message()));
     }
-    return new Response.Ready(answer);
+    return new Response.Ready(new AlterConfigsResponse(answer));
   }
 
   private static Answer<TopicConfig> replaced(

@@ -13,6 +13,7 @@ import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartiti
 import org.apache.kafka.common.message.CreatePartitionsResponseData;
 import org.apache.kafka.common.message.CreatePartitionsResponseData.CreatePartitionsTopicResult;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.CreatePartitionsResponse;
 
 /**
  * Gives topics more partitions, and answers once these can be written. Assignments of replicas are
@@ -23,10 +24,11 @@ final class CreatePartitions implements Handler<CreatePartitionsRequestData> {
   public Response handle(Call<CreatePartitionsRequestData> call) {
     long deadlineNanos = Administration.deadlineNanos(call.body().timeoutMs());
     return new Response.Ready(
-        new CreatePartitionsResponseData()
-            .setResults(
-                Administration.together(
-                    call.body().topics(), topic -> create(call, topic, deadlineNanos))));
+        new CreatePartitionsResponse(
+            new CreatePartitionsResponseData()
+                .setResults(
+                    Administration.together(
+                        call.body().topics(), topic -> create(call, topic, deadlineNanos)))));
   }
 
   private static CreatePartitionsTopicResult create(

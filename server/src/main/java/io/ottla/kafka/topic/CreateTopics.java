@@ -27,6 +27,7 @@ import org.apache.kafka.common.message.CreateTopicsResponseData;
 import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicConfigs;
 import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicResult;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.CreateTopicsResponse;
 
 /**
  * Creates topics, and answers once they can be written. The number of replicas is the cluster's,
@@ -58,7 +59,7 @@ final class CreateTopics implements Handler<CreateTopicsRequestData> {
                     same.getFirst()));
     var answer = new CreateTopicsResponseData();
     answer.topics().addAll(results);
-    return new Response.Ready(answer);
+    return new Response.Ready(new CreateTopicsResponse(answer));
   }
 
   private static CreatableTopicResult resultOf(

@@ -20,6 +20,7 @@ import org.apache.kafka.common.message.DeleteRecordsResponseData;
 import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsPartitionResult;
 import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsTopicResult;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.DeleteRecordsResponse;
 
 /** Removes the oldest records of partitions that the asked broker leads. Stateless. */
 final class DeleteRecords implements Handler<DeleteRecordsRequestData> {
@@ -40,7 +41,7 @@ final class DeleteRecords implements Handler<DeleteRecordsRequestData> {
       }
       answer.topics().add(results);
     }
-    return new Response.Ready(answer);
+    return new Response.Ready(new DeleteRecordsResponse(answer));
   }
 
   private static DeleteRecordsPartitionResult delete(

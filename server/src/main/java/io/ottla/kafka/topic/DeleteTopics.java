@@ -16,6 +16,7 @@ import org.apache.kafka.common.message.DeleteTopicsRequestData.DeleteTopicState;
 import org.apache.kafka.common.message.DeleteTopicsResponseData;
 import org.apache.kafka.common.message.DeleteTopicsResponseData.DeletableTopicResult;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.DeleteTopicsResponse;
 
 /** Deletes topics and their records. Stateless. */
 final class DeleteTopics implements Handler<DeleteTopicsRequestData> {
@@ -38,7 +39,7 @@ final class DeleteTopics implements Handler<DeleteTopicsRequestData> {
         .addAll(
             Administration.together(
                 new LinkedHashSet<>(topics), topic -> delete(call, topic, deadlineNanos)));
-    return new Response.Ready(answer);
+    return new Response.Ready(new DeleteTopicsResponse(answer));
   }
 
   private static DeletableTopicResult delete(

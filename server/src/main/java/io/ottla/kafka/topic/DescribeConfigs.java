@@ -16,6 +16,7 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfi
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsSynonym;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.DescribeConfigsResponse;
 import org.jspecify.annotations.Nullable;
 
 /** Describes the settings of topics, and those of the asked broker. Immutable. */
@@ -57,7 +58,7 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
                         .setErrorMessage(refusal.detail());
               });
     }
-    return new Response.Ready(answer);
+    return new Response.Ready(new DescribeConfigsResponse(answer));
   }
 
   private static Errors errorOf(DescribeConfigsResource resource, Refusal refusal) {

@@ -18,6 +18,7 @@ import org.apache.kafka.common.message.DescribeLogDirsResponseData;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsPartition;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsResult;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsTopic;
+import org.apache.kafka.common.requests.DescribeLogDirsResponse;
 import org.jspecify.annotations.Nullable;
 
 /** Describes what the asked broker has on its disk. A broker has one directory. Stateless. */
@@ -37,13 +38,14 @@ final class DescribeLogDirs implements Handler<DescribeLogDirsRequestData> {
                                     directory(call, cluster.brokers())
                                         .setTopics(held(call, topics)))));
     return new Response.Ready(
-        switch (described) {
-          case Answer.Ok<DescribeLogDirsResult>(DescribeLogDirsResult directory) ->
-              new DescribeLogDirsResponseData().setResults(List.of(directory));
-          case Answer.Refused<DescribeLogDirsResult>(Refusal refusal) ->
-              new DescribeLogDirsResponseData()
-                  .setErrorCode(Administration.errorOf(refusal).code());
-        });
+        new DescribeLogDirsResponse(
+            switch (described) {
+              case Answer.Ok<DescribeLogDirsResult>(DescribeLogDirsResult directory) ->
+                  new DescribeLogDirsResponseData().setResults(List.of(directory));
+              case Answer.Refused<DescribeLogDirsResult>(Refusal refusal) ->
+                  new DescribeLogDirsResponseData()
+                      .setErrorCode(Administration.errorOf(refusal).code());
+            }));
   }
 
   private static DescribeLogDirsResult directory(Call<?> call, List<BrokerDescription> brokers) {

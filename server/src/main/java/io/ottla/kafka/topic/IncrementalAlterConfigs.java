@@ -18,6 +18,7 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterC
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse;
+import org.apache.kafka.common.requests.IncrementalAlterConfigsResponse;
 
 /** Changes single settings of topics. The others stay as they are. Stateless. */
 final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRequestData> {
@@ -50,7 +51,7 @@ final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRe
                   .setErrorCode(outcome.error().code())
                   .setErrorMessage(outcome.message()));
     }
-    return new Response.Ready(answer);
+    return new Response.Ready(new IncrementalAlterConfigsResponse(answer));
   }
 
   private static Answer<TopicConfig> changed(

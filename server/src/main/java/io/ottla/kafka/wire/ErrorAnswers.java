@@ -3,7 +3,6 @@ package io.ottla.kafka.wire;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import org.apache.kafka.common.protocol.ApiKeys;
-import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
@@ -11,7 +10,7 @@ import org.apache.kafka.common.requests.AbstractResponse;
 
 /**
  * Refuses requests without their handlers. Each API has the places of errors elsewhere in its
- * answers, which Kafka's library knows. This is the only class that knows that part of it.
+ * answers, which Kafka's library knows.
  */
 public final class ErrorAnswers {
   private ErrorAnswers() {}
@@ -22,12 +21,12 @@ public final class ErrorAnswers {
    * @param request the whole request, whose position stays as it is
    * @return the answer; empty if the client waits for none
    */
-  public static Optional<ApiMessage> answer(
+  public static Optional<AbstractResponse> answer(
       ApiKeys key, short version, ByteBuffer request, Errors error) {
     ByteBufferAccessor in = new ByteBufferAccessor(request.duplicate().rewind());
     FrameHead.of(request).readClientId(key, in);
     AbstractResponse answer =
         AbstractRequest.parseRequest(key, version, in).request.getErrorResponse(error.exception());
-    return Optional.ofNullable(answer).map(AbstractResponse::data);
+    return Optional.ofNullable(answer);
   }
 }

@@ -184,7 +184,7 @@ public final class ServedTopics implements AutoCloseable {
   }
 
   public static <T extends ApiMessage> T body(Response reply, Class<T> type) {
-    return type.cast(((Response.Ready) reply).body());
+    return type.cast(((Response.Ready) reply).body().data());
   }
 
   private static <T> T value(Answer<T> answer) {

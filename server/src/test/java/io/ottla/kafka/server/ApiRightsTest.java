@@ -57,6 +57,7 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
+import org.apache.kafka.common.requests.AbstractResponse;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -312,10 +313,10 @@ class ApiRightsTest {
 
   /** Sends a request after the client has shown who it is. Returns the error of its answer. */
   private static Errors error(Row row, String rights) {
-    return AnswerErrors.first(answer(row, rights));
+    return Audit.errorOf(answer(row, rights));
   }
 
-  private static ApiMessage answer(Row row, String rights) {
+  private static AbstractResponse answer(Row row, String rights) {
     MemoryWire wire =
         new MemoryWire(
             request(
@@ -334,9 +335,8 @@ class ApiRightsTest {
     assertThat(answers.remaining()).as("%s with %s is answered", row.key(), rights).isPositive();
     answers.position(
         answers.position() + 8 + row.key().responseHeaderVersion((short) row.version()));
-    ApiMessage answer = row.key().messageType.newResponse();
-    answer.read(new ByteBufferAccessor(answers), (short) row.version());
-    return answer;
+    return AbstractResponse.parseResponse(
+        row.key(), new ByteBufferAccessor(answers), (short) row.version());
   }
 
   @Test
@@ -404,7 +404,7 @@ class ApiRightsTest {
     var request = joining(group).setSubscribedTopicRegex("(^ord.*)");
     var answer =
         (ConsumerGroupHeartbeatResponseData)
-            answer(Row.ofGroup(ApiKeys.CONSUMER_GROUP_HEARTBEAT, 1, request), rights);
+            answer(Row.ofGroup(ApiKeys.CONSUMER_GROUP_HEARTBEAT, 1, request), rights).data();
     assertThat(Errors.forCode(answer.errorCode())).isEqualTo(Errors.NONE);
     return answer.assignment().topicPartitions();
   }
@@ -442,7 +442,8 @@ class ApiRightsTest {
             .setGroupId(group)
             .setTopics(List.of(topic.setPartitionIndexes(List.of(0))));
     var answer =
-        (OffsetFetchResponseData) answer(Row.ofGroup(ApiKeys.OFFSET_FETCH, 7, fetch), rights);
+        (OffsetFetchResponseData)
+            answer(Row.ofGroup(ApiKeys.OFFSET_FETCH, 7, fetch), rights).data();
     return answer.topics().getFirst().partitions().getFirst();
   }
 

@@ -24,6 +24,7 @@ import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.requests.AbstractResponse;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -76,9 +77,9 @@ class EveryApiTest {
     if (reply instanceof Response.Pending(Response.Later later, _)) {
       reply = later.await();
     }
-    if (reply instanceof Response.Ready(ApiMessage answer, Runnable written)) {
+    if (reply instanceof Response.Ready(AbstractResponse answer, Runnable written)) {
       written.run();
-      return answer;
+      return answer.data();
     }
     return null;
   }

@@ -22,6 +22,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
+import org.apache.kafka.common.requests.HeartbeatResponse;
+import org.apache.kafka.common.requests.ProduceResponse;
 import org.junit.jupiter.api.Test;
 
 class KafkaConnectionTest {
@@ -129,7 +131,7 @@ class KafkaConnectionTest {
               return new Response.Pending(
                   () -> {
                     allBegun.await(); // so an answer comes only if the others are begun before
-                    return new Response.Ready(new ProduceResponseData());
+                    return new Response.Ready(new ProduceResponse(new ProduceResponseData()));
                   });
             });
     try (TestService service = new TestService(List.of(produce))) {
@@ -167,7 +169,7 @@ class KafkaConnectionTest {
             Api.SMALL,
             _ -> {
               events.add("heartbeat");
-              return new Response.Ready(new HeartbeatResponseData());
+              return new Response.Ready(new HeartbeatResponse(new HeartbeatResponseData()));
             });
     try (TestService service = new TestService(List.of(produce, heartbeat))) {
       byte[] answers =
@@ -213,7 +215,7 @@ class KafkaConnectionTest {
                     () ->
                         call.body().acks() == 0
                             ? new Response.Close("refused")
-                            : new Response.Ready(new ProduceResponseData())));
+                            : new Response.Ready(new ProduceResponse(new ProduceResponseData()))));
     try (TestService service = new TestService(List.of(produce))) {
       byte[] refused = produce((short) 0, 1);
 
@@ -242,7 +244,7 @@ class KafkaConnectionTest {
             0,
             4,
             Api.SMALL,
-            _ -> new Response.Last(new HeartbeatResponseData()));
+            _ -> new Response.Last(new HeartbeatResponse(new HeartbeatResponseData())));
     try (TestService service = new TestService(List.of(heartbeat))) {
       byte[] answers =
           service.answerTo(

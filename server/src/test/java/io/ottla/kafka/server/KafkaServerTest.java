@@ -23,6 +23,7 @@ import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.requests.FetchResponse;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
@@ -60,7 +61,7 @@ class KafkaServerTest {
         () -> {
           begun.countDown();
           records.await();
-          return new Response.Ready(new FetchResponseData());
+          return new Response.Ready(FetchResponse.of(new FetchResponseData()));
         };
     Api<?> fetch = Api.of(ApiKeys.FETCH, 4, 12, Api.SMALL, _ -> new Response.Pending(later));
     byte[] request = messages.request(ApiKeys.FETCH, (short) 12, 1);
@@ -104,7 +105,8 @@ class KafkaServerTest {
               var topic = new FetchResponseData.FetchableTopicResponse().setTopic("t");
               topic.partitions().add(partition);
               return new Response.Ready(
-                  new FetchResponseData().setResponses(List.of(topic)), written::countDown);
+                  FetchResponse.of(new FetchResponseData().setResponses(List.of(topic))),
+                  written::countDown);
             });
     try (TestService service =
             new TestService(List.of(fetch), new KafkaServer.KafkaTimeouts(LONG, LONG, SOON));
@@ -134,7 +136,8 @@ class KafkaServerTest {
                 Records.put(direct, partition);
                 topic.partitions().add(partition);
               }
-              return new Response.Ready(new FetchResponseData().setResponses(List.of(topic)));
+              return new Response.Ready(
+                  FetchResponse.of(new FetchResponseData().setResponses(List.of(topic))));
             });
     try (TestService service = new TestService(List.of(fetch));
         Socket client = connect(service.listen())) {

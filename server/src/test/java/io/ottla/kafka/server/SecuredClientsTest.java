@@ -47,6 +47,8 @@ import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.requests.DescribeClusterResponse;
+import org.apache.kafka.common.requests.MetadataResponse;
 import org.apache.kafka.common.security.auth.AuthenticateCallbackHandler;
 import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
 import org.apache.kafka.common.security.oauthbearer.OAuthBearerToken;
@@ -132,7 +134,7 @@ class SecuredClientsTest {
         0,
         12,
         Api.SMALL,
-        _ -> {
+        call -> {
           var answer = new MetadataResponseData().setClusterId(CLUSTER).setControllerId(1);
           answer
               .brokers()
@@ -141,7 +143,7 @@ class SecuredClientsTest {
                       .setNodeId(1)
                       .setHost("localhost")
                       .setPort(port));
-          return new Response.Ready(answer);
+          return new Response.Ready(new MetadataResponse(answer, call.version()));
         });
   }
 
@@ -154,7 +156,8 @@ class SecuredClientsTest {
         call -> {
           callers.add(call.client().principal().name());
           return new Response.Ready(
-              new DescribeClusterResponseData().setClusterId(CLUSTER).setControllerId(1));
+              new DescribeClusterResponse(
+                  new DescribeClusterResponseData().setClusterId(CLUSTER).setControllerId(1)));
         });
   }
 

@@ -15,6 +15,8 @@ import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.MessageUtil;
+import org.apache.kafka.common.requests.AbstractResponse;
 
 /** Serves connections by handlers of a test, which need no cluster. */
 final class TestService implements AutoCloseable {
@@ -61,7 +63,13 @@ final class TestService implements AutoCloseable {
   }
 
   private static Api<?> withEmptyAnswers(Api<?> api) {
-    Handler<ApiMessage> handler = _ -> new Response.Ready(api.key().messageType.newResponse());
+    Handler<ApiMessage> handler =
+        call -> {
+          ApiMessage empty = api.key().messageType.newResponse();
+          var bytes = MessageUtil.toByteBufferAccessor(empty, call.version());
+          return new Response.Ready(
+              AbstractResponse.parseResponse(api.key(), bytes, call.version()));
+        };
     return Api.of(api.key(), api.lowest(), api.highest(), api.maxFrameBytes(), handler);
   }
 

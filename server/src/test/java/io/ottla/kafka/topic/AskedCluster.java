@@ -208,7 +208,7 @@ final class AskedCluster implements AutoCloseable {
                       (T) request,
                       new Seat(cluster(), brokerId),
                       new Client("test", InetAddress.getLoopbackAddress(), principal, useCases)));
-      return ((Response.Ready) reply).body();
+      return ((Response.Ready) reply).body().data();
     } catch (InterruptedException e) {
       throw new AssertionError(e);
     }
