@@ -6,10 +6,12 @@ import io.ottla.log.batch.BatchPatch;
 import io.ottla.log.batch.CorruptBatchException;
 import io.ottla.log.segment.BatchJudge;
 import io.ottla.log.segment.EpochHistory;
+import io.ottla.log.segment.LogFile;
 import io.ottla.log.segment.OpenFiles;
 import io.ottla.log.segment.ReadResult;
 import io.ottla.log.segment.ReadTarget;
 import io.ottla.log.segment.Segment;
+import io.ottla.log.segment.SegmentNames;
 import io.ottla.log.segment.SegmentSummary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -426,6 +428,43 @@ public final class PartitionLog implements AutoCloseable {
   private void requireUnfailed() throws IOException {
     if (failed) {
       throw new IOException("an earlier write failed: directory=" + directory);
+    }
+  }
+
+  /** The result of {@link PartitionLog#capture}. */
+  private record CapturedLog(
+      PartitionLog log,
+      Disk disk,
+      LogCheckpoint checkpoint,
+      List<Segment.Unforced> unforced,
+      List<Segment> doomed,
+      long namesVersion)
+      implements LogCapture {
+    @Override
+    public void force() throws IOException {
+      for (Segment.Unforced segment : unforced) {
+        segment.force();
+      }
+      if (log.hasUnforcedNames(namesVersion)) {
+        disk.forceDirectory(log.directory());
+        disk.forceDirectory(log.directory().toAbsolutePath().getParent());
+        log.namesForced(namesVersion);
+      }
+    }
+
+    @Override
+    public List<LogFile> files() {
+      return checkpoint.segments().stream()
+          .map(
+              segment ->
+                  new LogFile(
+                      Path.of(SegmentNames.name(segment, SegmentNames.LOG)), segment.sizeBytes()))
+          .toList();
+    }
+
+    @Override
+    public void removeDoomed() throws IOException {
+      log.remove(doomed);
     }
   }
 }

@@ -19,7 +19,10 @@ import io.ottla.server.config.Configuration;
 import io.ottla.server.config.Settings;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.net.BindException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -295,5 +298,39 @@ final class Wiring {
     useCases.close();
     deployment.close();
     protection.close();
+  }
+
+  /**
+   * Reports in plain words that a port is taken, before anything is started. The web server would
+   * log a stack trace. It still does, and ends the start, if another process takes the port in
+   * between.
+   */
+  private static final class ListeningPort {
+    private ListeningPort() {}
+
+    /**
+     * Throws an exception if the port cannot be listened on. Does nothing for port 0, which stands
+     * for any free port. The listening socket chooses that port itself, since another process could
+     * take it in between.
+     */
+    static void requireFree(String host, int wanted) throws IOException {
+      if (wanted == 0) {
+        return;
+      }
+      try (ServerSocket socket = new ServerSocket()) {
+        socket.setReuseAddress(true);
+        socket.bind(new InetSocketAddress(InetAddress.getByName(host), wanted));
+      } catch (BindException e) {
+        throw new IOException(
+            "port "
+                + wanted
+                + " of "
+                + host
+                + " cannot be listened on ("
+                + e.getMessage()
+                + "); stop what uses it, or choose another with --port",
+            e);
+      }
+    }
   }
 }

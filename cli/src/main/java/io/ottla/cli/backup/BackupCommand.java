@@ -9,6 +9,7 @@ import io.ottla.cli.terminal.Names;
 import io.ottla.client.admin.ClusterDescription;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.disk.SystemDisk;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -120,6 +121,40 @@ public final class BackupCommand extends AdminCommand {
       console().line(json() ? summary.json() : saved.toString());
     } finally {
       Files.deleteIfExists(unfinished);
+    }
+  }
+
+  /** A stream whose bytes are written to an output as they are read. Has one owner. */
+  private static final class SavedInput extends FilterInputStream {
+    private final OutputStream saved;
+
+    SavedInput(InputStream in, OutputStream saved) {
+      super(in);
+      this.saved = saved;
+    }
+
+    @Override
+    public int read() throws IOException {
+      int next = in.read();
+      if (next >= 0) {
+        saved.write(next);
+      }
+      return next;
+    }
+
+    @Override
+    public int read(byte[] into, int from, int length) throws IOException {
+      int count = in.read(into, from, length);
+      if (count > 0) {
+        saved.write(into, from, count);
+      }
+      return count;
+    }
+
+    /** Returns false, since a reader that goes back would save bytes twice. */
+    @Override
+    public boolean markSupported() {
+      return false;
     }
   }
 }

@@ -2,17 +2,26 @@ package io.ottla.access.certificate;
 
 import io.ottla.loop.RecurringTask;
 import java.io.IOException;
+import java.net.Socket;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.security.GeneralSecurityException;
+import java.security.Principal;
+import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509ExtendedKeyManager;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -118,5 +127,116 @@ public final class TlsIdentity implements AutoCloseable {
   @Override
   public void close() {
     watch.close();
+  }
+
+  /**
+   * Files that belong together, and are read again after one of them has changed. One owner at a
+   * time.
+   */
+  private static final class WatchedFiles {
+
+    private final List<Path> files;
+    private final Reload reading;
+
+    /** The times of the files that were read last. */
+    private List<FileTime> readAt = List.of();
+
+    /** The last failure that was logged; empty after a success. */
+    private String complained = "";
+
+    /** Reads the files and uses what they contain. */
+    @FunctionalInterface
+    interface Reload {
+      /** Throws if a file is not right; then nothing is changed. */
+      void read() throws IOException;
+    }
+
+    WatchedFiles(List<Path> files, Reload reading) {
+      this.files = files;
+      this.reading = reading;
+    }
+
+    /** Reads the files if they have changed. Logs each new failure once. */
+    void look() {
+      try {
+        readIfChanged();
+        complained = "";
+      } catch (IOException | RuntimeException | Error e) {
+        if (!complained.equals(e.toString())) {
+          complained = e.toString();
+          LOG.error("new certificates not used, the old ones remain: {}", complained);
+        }
+      }
+    }
+
+    void readIfChanged() throws IOException {
+      List<FileTime> changedAt = new ArrayList<>();
+      for (Path file : files) {
+        changedAt.add(Files.getLastModifiedTime(file));
+      }
+      if (!changedAt.equals(readAt)) {
+        reading.read();
+        readAt = changedAt;
+      }
+    }
+  }
+
+  /** The server's private key with its certificates, which may be replaced. Thread-safe. */
+  private static final class CurrentKey extends X509ExtendedKeyManager {
+    private static final String ALIAS = "server";
+
+    private volatile @Nullable CertifiedKey pair;
+
+    void replace(CertifiedKey next) throws IOException {
+      next.requireNoWorseThan(pair, Instant.now());
+      pair = next;
+    }
+
+    /** The end of the time in which the certificate counts. */
+    Instant until() {
+      return current().until();
+    }
+
+    private CertifiedKey current() {
+      return Objects.requireNonNull(pair, "no key was read yet");
+    }
+
+    @Override
+    public String[] getServerAliases(String keyType, Principal[] issuers) {
+      return new String[] {ALIAS};
+    }
+
+    @Override
+    public @Nullable String chooseServerAlias(
+        String keyType, Principal[] issuers, @Nullable Socket socket) {
+      return current().certificate().getPublicKey().getAlgorithm().equals(keyType) ? ALIAS : null;
+    }
+
+    @Override
+    public @Nullable String chooseEngineServerAlias(
+        String keyType, Principal[] issuers, @Nullable SSLEngine engine) {
+      return chooseServerAlias(keyType, issuers, null);
+    }
+
+    @Override
+    public X509Certificate[] getCertificateChain(String alias) {
+      return current().certificates().toArray(new X509Certificate[0]);
+    }
+
+    @Override
+    public PrivateKey getPrivateKey(String alias) {
+      return current().key();
+    }
+
+    @Override
+    public String[] getClientAliases(String keyType, Principal[] issuers) {
+      return new String[0];
+    }
+
+    @Override
+    public @Nullable String chooseClientAlias(
+        String[] keyTypes, Principal[] issuers, @Nullable Socket socket) {
+      return null; // this server is never a client
+    }
   }
 }

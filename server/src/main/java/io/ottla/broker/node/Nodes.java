@@ -300,7 +300,7 @@ public final class Nodes implements AutoCloseable {
   }
 
   /**
-   * What is known of a node.
+   * The known state of a node.
    *
    * @param url where clients reach it; empty while it does not answer
    */
@@ -536,5 +536,48 @@ public final class Nodes implements AutoCloseable {
     links.forEach(NodeLinks::close);
     calls.close();
     server.close();
+  }
+
+  /**
+   * A command that is submitted here or at the leading node, until that succeeds or the time is
+   * over. Immutable.
+   */
+  private record Submission(DeploymentCommand command, Duration limit) {
+    private static final long PAUSE_MILLIS = 50;
+
+    /**
+     * Submits the command, and returns its result.
+     *
+     * @param own the number of this node
+     * @throws Nodes.CommandRefusedException if the nodes have refused it
+     * @throws IOException if it was not submitted, as far as is known; the message says why
+     */
+    Result run(DeploymentGroup group, NodeCalls calls, int own)
+        throws IOException, InterruptedException {
+      long startNanos = System.nanoTime();
+      String reason = "no node leads the deployment";
+      while (System.nanoTime() - startNanos < limit.toNanos()) {
+        OptionalInt leading = group.leadingNode();
+        try {
+          if (leading.isPresent()) {
+            Result result =
+                leading.getAsInt() == own
+                    ? group.submit(command, limit)
+                    : calls.ask(
+                        leading.getAsInt(), NodeCalls.NodeCall.SUBMIT, command, Result.class);
+            if (result.refusal().isEmpty()) {
+              return result;
+            }
+            throw new Nodes.CommandRefusedException(result.refusal());
+          }
+        } catch (Nodes.CommandRefusedException e) {
+          throw e;
+        } catch (IOException e) {
+          reason = e.getMessage();
+        }
+        TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+      }
+      throw new IOException("the nodes could not agree in time: " + reason);
+    }
   }
 }

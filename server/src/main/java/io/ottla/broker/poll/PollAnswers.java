@@ -4,6 +4,8 @@ import io.ottla.broker.poll.PollResult.PartitionRecords;
 import io.ottla.broker.poll.PollResult.Skipped;
 import io.ottla.groups.GroupReply.Delivered;
 import io.ottla.groups.GroupReply.PollPlan;
+import io.ottla.groups.cursor.Cursor;
+import io.ottla.groups.cursor.CursorTrail;
 import io.ottla.groups.state.Ownership;
 import io.ottla.groups.state.TopicPartition;
 import io.ottla.metadata.Consumer;
@@ -11,6 +13,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /** Builds the answer from the events that a poll has read. */
 public final class PollAnswers {
@@ -68,5 +72,40 @@ public final class PollAnswers {
             Comparator.comparing(PollResult.NamedPartition::topic)
                 .thenComparingInt(PollResult.NamedPartition::partition))
         .toList();
+  }
+
+  /** The cursors before and after each event of a poll's answer. One owner at a time. */
+  private static final class EventCursors implements EventIds {
+    private final byte[] start;
+    private final CursorTrail trail;
+    private final List<TopicPartition> order;
+
+    /**
+     * @param end the member's cursor after the answer
+     * @param startOffsets the offsets at which the answer's partitions began
+     * @param order the partitions of the answer's events, in the order of the answer
+     */
+    EventCursors(Cursor end, Map<TopicPartition, Long> startOffsets, List<TopicPartition> order) {
+      SortedMap<TopicPartition, Cursor.Place> places = new TreeMap<>(end.places());
+      places.replaceAll(
+          (partition, place) -> {
+            Long startOffset = startOffsets.get(partition);
+            return startOffset == null ? place : place.at(startOffset);
+          });
+      this.trail = new CursorTrail(end.at(places));
+      this.start = trail.text();
+      this.order = order;
+    }
+
+    @Override
+    public byte[] start() {
+      return start;
+    }
+
+    @Override
+    public byte[] after(int index, long nextOffset) {
+      trail.moveTo(order.get(index), nextOffset);
+      return trail.text();
+    }
   }
 }

@@ -1,7 +1,6 @@
 package io.ottla.broker.sequence;
 
 import io.ottla.broker.sequence.ProducerClaim.Mark;
-import java.nio.ByteBuffer;
 
 /**
  * The part of one producer's sequence that a partition has. Immutable.
@@ -15,21 +14,10 @@ import java.nio.ByteBuffer;
  */
 public record SequenceProgress(
     Mark mark, long firstOffset, long lastOffset, long count, long timestampMs) {
-  public static final int BYTES = 6 * Long.BYTES;
 
   /** Returns the progress after another batch of the sequence was appended. */
   public SequenceProgress plus(Mark after, long batchOffset, int batchCount) {
     return new SequenceProgress(
         after, firstOffset, batchOffset + batchCount - 1, count + batchCount, timestampMs);
-  }
-
-  public void writeTo(ByteBuffer out) {
-    out.putLong(mark.line()).putLong(mark.checksum());
-    out.putLong(firstOffset).putLong(lastOffset).putLong(count).putLong(timestampMs);
-  }
-
-  public static SequenceProgress readFrom(ByteBuffer in) {
-    Mark mark = new Mark(in.getLong(), in.getLong());
-    return new SequenceProgress(mark, in.getLong(), in.getLong(), in.getLong(), in.getLong());
   }
 }

@@ -12,7 +12,9 @@ import io.ottla.groups.classic.ClassicRequest.Assignment;
 import io.ottla.groups.classic.ClassicRequest.RequestingMember;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 
@@ -491,6 +493,90 @@ final class ClassicGroup {
     if (!isTrue) {
       throw new IllegalStateException(
           "wrong %s: group=%s phase=%s generation=%d".formatted(what, name, phase, generation));
+    }
+  }
+
+  /**
+   * The ids of clients that have not joined with them yet. Clients do so at once, so a group waits
+   * for them, but not long. Has one owner, the group.
+   */
+  private static final class PendingIds {
+    /** The time for which a new id keeps the next generation from beginning. */
+    private static final long HOLDS_MS = 1_000;
+
+    private static final int BYTES = 512;
+
+    private final Map<String, PendingId> ids = new HashMap<>();
+
+    private record PendingId(long atMs, long endsMs) {}
+
+    void add(String id, long nowMs, long lifeMs) {
+      ids.put(id, new PendingId(nowMs, nowMs + lifeMs));
+    }
+
+    boolean has(String id) {
+      return ids.containsKey(id);
+    }
+
+    /** Removes an id; returns whether it was there. */
+    boolean remove(String id) {
+      return ids.remove(id) != null;
+    }
+
+    void expire(long nowMs) {
+      ids.values().removeIf(given -> nowMs >= given.endsMs());
+    }
+
+    boolean isEmpty() {
+      return ids.isEmpty();
+    }
+
+    int size() {
+      return ids.size();
+    }
+
+    /** Returns the time until which the group waits for the clients of these ids. */
+    long heldUntilMs() {
+      return ids.values().stream().mapToLong(given -> given.atMs() + HOLDS_MS).max().orElse(0);
+    }
+
+    long heapBytes() {
+      return (long) BYTES * ids.size();
+    }
+  }
+
+  /**
+   * The time for which the first members of a group wait for company. So members that start
+   * together get their partitions at once. One owner.
+   */
+  private static final class QuietTime {
+    /** The time that the first member waits, and each further one. */
+    static final long QUIET_MS = 500;
+
+    /** The longest time for which further members extend the wait. */
+    static final long LONGEST_QUIET_MS = 3_000;
+
+    private long untilMs;
+    private long limitMs;
+
+    /** Notes that a member joins. */
+    void joins(boolean isFirst, long nowMs) {
+      if (isFirst) {
+        limitMs = nowMs + LONGEST_QUIET_MS;
+      }
+      if (isFirst || nowMs < untilMs) {
+        untilMs = Math.min(nowMs + QUIET_MS, limitMs);
+      }
+    }
+
+    /** Ends the wait at this time. */
+    void endsAt(long timeMs) {
+      untilMs = timeMs;
+    }
+
+    /** Returns the time until which the members wait. */
+    long untilMs() {
+      return untilMs;
     }
   }
 }

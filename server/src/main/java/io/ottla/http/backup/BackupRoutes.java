@@ -17,9 +17,13 @@ import io.ottla.http.json.KnownFields;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.reply.Reply;
+import io.ottla.http.reply.StreamBody;
+import io.ottla.http.reply.StreamOutput;
 import io.ottla.http.request.Request;
 import io.ottla.http.request.Route;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -141,5 +145,114 @@ public final class BackupRoutes {
       throw fields.invalid("topics", "must be names of topics with commas between them");
     }
     return names;
+  }
+
+  /** The body of a request as a stream. Has one owner. */
+  private static final class BodyInput extends InputStream {
+    private final ArrivingBody body;
+
+    /** Signals that the body cannot be read to its end. */
+    static final class BodyException extends IOException {
+      private static final long serialVersionUID = 1L;
+
+      private final transient Problem problem;
+
+      private BodyException(Problem problem) {
+        super(problem.detail());
+        this.problem = problem;
+      }
+
+      Problem problem() {
+        return problem;
+      }
+    }
+
+    BodyInput(ArrivingBody body) {
+      this.body = body;
+    }
+
+    @Override
+    public int read() throws IOException {
+      byte[] one = new byte[1];
+      int count = read(one, 0, 1);
+      return count < 0 ? -1 : one[0] & 0xff;
+    }
+
+    @Override
+    public int read(byte[] into, int from, int length) throws IOException {
+      if (length == 0) {
+        return 0;
+      }
+      try {
+        return body.read(into, from, length);
+      } catch (ProblemException e) {
+        throw new BodyException(e.problem());
+      }
+    }
+  }
+
+  /** A backup as the body of an answer. */
+  private static final class BackupBody implements StreamBody {
+    private final ClusterBackup backup;
+    private boolean whole;
+
+    BackupBody(ClusterBackup backup) {
+      this.backup = backup;
+    }
+
+    @Override
+    public void writeTo(StreamOutput out) throws IOException, InterruptedException {
+      whole = backup.writeTo(new Output(out));
+    }
+
+    @Override
+    public boolean isWhole() {
+      return whole;
+    }
+
+    @Override
+    public void end() {
+      backup.end();
+    }
+
+    @Override
+    public void close() {
+      backup.close();
+    }
+
+    /** Sends what is written in pieces, so that little is held for a slow client. */
+    private static final class Output extends OutputStream {
+      private static final int PIECE_BYTES = 128 * 1024;
+
+      private final StreamOutput out;
+      private int gatheredBytes;
+
+      private Output(StreamOutput out) {
+        this.out = out;
+      }
+
+      @Override
+      public void write(int oneByte) throws IOException {
+        write(new byte[] {(byte) oneByte}, 0, 1);
+      }
+
+      @Override
+      public void write(byte[] bytes, int from, int count) throws IOException {
+        for (int at = from; at < from + count; at += PIECE_BYTES) {
+          int end = Math.min(at + PIECE_BYTES, from + count);
+          out.write(bytes, at, end);
+          gatheredBytes += end - at;
+          if (gatheredBytes >= PIECE_BYTES) {
+            flush();
+          }
+        }
+      }
+
+      @Override
+      public void flush() throws IOException {
+        out.flush();
+        gatheredBytes = 0;
+      }
+    }
   }
 }

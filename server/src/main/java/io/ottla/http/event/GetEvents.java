@@ -8,13 +8,17 @@ import io.ottla.broker.poll.PollRequest;
 import io.ottla.broker.poll.PollResult;
 import io.ottla.broker.poll.WaitingClient;
 import io.ottla.broker.stream.EventStream;
+import io.ottla.broker.stream.EventStream.StreamPart;
+import io.ottla.broker.stream.StreamReader;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.reply.Reply;
 import io.ottla.http.request.Request;
 import io.ottla.http.request.RequestHandler;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.OptionalLong;
 
 /**
  * {@code GET /events}: reads a partition if {@code partition} is given, else the next events of a
@@ -124,5 +128,33 @@ public final class GetEvents implements RequestHandler {
     return stream.consumerId().isPresent()
         ? Map.of("Ottla-Consumer-Id", Long.toString(stream.consumerId().getAsLong()))
         : Map.of();
+  }
+
+  /**
+   * A stream that could not be opened for a reason that passes. A browser's {@code EventSource}
+   * gives up for good when the answer is an error, but comes back when a stream ends. So this
+   * stream tells the reason and ends. Immutable.
+   */
+  private record RefusedStream(Refusal refusal) implements EventStream {
+    @Override
+    public OptionalLong consumerId() {
+      return OptionalLong.empty();
+    }
+
+    @Override
+    public void readBy(StreamReader reader) {
+      // There is nothing to read.
+    }
+
+    @Override
+    public Answer<StreamPart> next(Duration maxWait) {
+      return Answer.refused(refusal);
+    }
+
+    @Override
+    public void end() {}
+
+    @Override
+    public void close() {}
   }
 }

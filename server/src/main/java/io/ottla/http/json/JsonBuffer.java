@@ -162,14 +162,6 @@ public final class JsonBuffer {
     return raw('"').raw(encoded).raw('"');
   }
 
-  /** Writes a member's name and its colon, after a comma if {@code comma} is true. */
-  public JsonBuffer name(String ascii, boolean comma) {
-    if (comma) {
-      raw(',');
-    }
-    return raw('"').raw(ascii).raw('"').raw(':');
-  }
-
   /** Returns what was written so far as a string, for tests and logs. */
   @Override
   public String toString() {

@@ -2,11 +2,14 @@ package io.ottla.http.route;
 
 import static io.ottla.access.right.Action.ADMINISTER;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.ottla.access.caller.RateLimits;
 import io.ottla.access.right.Grant;
 import io.ottla.access.right.Rights;
 import io.ottla.access.right.Role;
 import io.ottla.access.token.Agreement.NotAgreedException;
+import io.ottla.access.token.Secret;
+import io.ottla.access.token.Token;
 import io.ottla.access.token.TokenRefusedException;
 import io.ottla.access.token.Tokens;
 import io.ottla.access.token.Tokens.Created;
@@ -20,6 +23,7 @@ import io.ottla.http.request.Route;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -145,6 +149,40 @@ public final class TokenRoutes {
       throw notAgreed(e, "if it does not show the token, it is revoked");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * A token.
+   *
+   * @param token the secret text; only in the answer that creates the token
+   */
+  private record TokenJson(
+      String name,
+      String id,
+      @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> token,
+      Optional<String> role,
+      List<String> grants,
+      OptionalLong requestsPerSecond,
+      OptionalLong receivedBytesPerSecond,
+      OptionalLong sentBytesPerSecond,
+      OptionalLong requestsAtOnce,
+      Instant createdAt,
+      Optional<Instant> expiresAt) {
+
+    static TokenJson of(Token token, Optional<Secret> secret) {
+      return new TokenJson(
+          token.name(),
+          token.id(),
+          secret.map(Secret::reveal),
+          token.rights().role().map(Role::text),
+          token.rights().grants().stream().map(Grant::toString).toList(),
+          token.limits().requests(),
+          token.limits().receivedBytes(),
+          token.limits().sentBytes(),
+          token.limits().requestsAtOnce(),
+          token.createdAt(),
+          token.expiresAt());
     }
   }
 }

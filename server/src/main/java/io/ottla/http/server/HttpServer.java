@@ -1,8 +1,12 @@
 package io.ottla.http.server;
 
+import io.helidon.common.buffers.BufferData;
 import io.helidon.webserver.CloseConnectionException;
+import io.helidon.webserver.ConnectionContext;
 import io.helidon.webserver.WebServer;
 import io.helidon.webserver.WebServerConfig;
+import io.helidon.webserver.spi.ServerConnection;
+import io.helidon.webserver.spi.ServerConnectionSelector;
 import io.ottla.access.caller.Entrance;
 import io.ottla.access.certificate.TlsIdentity;
 import io.ottla.access.token.Tokens;
@@ -30,6 +34,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -415,6 +420,37 @@ public final class HttpServer {
     Relay made = relay;
     if (made != null) {
       made.close();
+    }
+  }
+
+  /** Tells Helidon that every connection is an {@link HttpConnection}. Immutable. */
+  private record HttpSelector(
+      Dispatcher dispatcher,
+      SlowClients slowClients,
+      MemoryShare requests,
+      AddressShares addresses,
+      Optional<Handshakes> handshakes)
+      implements ServerConnectionSelector {
+    @Override
+    public int bytesToIdentifyConnection() {
+      return 0;
+    }
+
+    @Override
+    public Support supports(BufferData data) {
+      return Support.SUPPORTED;
+    }
+
+    @Override
+    public Set<String> supportedApplicationProtocols() {
+      return Set.of("http/1.1", "http/1.0");
+    }
+
+    @Override
+    public ServerConnection connection(ConnectionContext context) {
+      handshakes.ifPresent(Handshakes::completed);
+      return new HttpConnection(
+          new CountedInput(context, requests), dispatcher, slowClients, addresses);
     }
   }
 }

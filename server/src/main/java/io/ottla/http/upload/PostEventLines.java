@@ -2,16 +2,22 @@ package io.ottla.http.upload;
 
 import io.ottla.access.right.Rights;
 import io.ottla.broker.answer.Answer;
+import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.memory.MemoryClaim;
 import io.ottla.broker.produce.ProduceEvents.StreamRequest;
 import io.ottla.broker.produce.ProduceStream;
 import io.ottla.http.body.ArrivingBody;
 import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.reply.Reply;
 import io.ottla.http.request.ArrivingHandler;
 import io.ottla.http.request.Request;
 import io.ottla.http.request.RequestHandler;
+import io.ottla.http.upload.Pieces.Piece;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
 
 /**
  * {@code POST /events} with a body of lines: commits the events while they arrive, and answers with
@@ -42,6 +48,67 @@ public final class PostEventLines implements ArrivingHandler {
       Pieces pieces = new Pieces(memory);
       body.readBy(new LineReader(body, query.parser(), stream::check, pieces, memory));
       return new Upload(query.streamRequest().topic(), stream, pieces, body).commit();
+    }
+  }
+
+  /**
+   * Commits one upload, piece after piece, until the body ends or something is wrong. If a line is
+   * wrong, the events before it are still committed. Nothing of the rest is or will be appended.
+   * Used once, by the connection's thread.
+   */
+  private static final class Upload {
+    /**
+     * The interval at which an upload checks whether its client is silent or its server is
+     * stopping.
+     */
+    private static final Duration LOOK = Duration.ofMillis(500);
+
+    private final String topic;
+    private final ProduceStream stream;
+    private final Pieces pieces;
+    private final ArrivingBody body;
+
+    Upload(String topic, ProduceStream stream, Pieces pieces, ArrivingBody body) {
+      this.topic = topic;
+      this.stream = stream;
+      this.pieces = pieces;
+      this.body = body;
+    }
+
+    /** Commits the events that come, and returns the answer. */
+    Reply commit() throws InterruptedException {
+      try {
+        Optional<Problem> problem = commitAll();
+        return problem.isPresent()
+            ? UploadReply.failed(problem.get(), stream.progress())
+            : UploadReply.committed(topic, stream.progress());
+      } finally {
+        body.abandon();
+        pieces.stop();
+      }
+    }
+
+    private Optional<Problem> commitAll() throws InterruptedException {
+      while (true) {
+        Piece piece = pieces.take(LOOK);
+        if (piece != null) {
+          Optional<Refusal> refusal = stream.append(piece.events());
+          if (refusal.isPresent()) {
+            return refusal.map(Problem::of);
+          }
+          pieces.committed(piece);
+        } else if (pieces.areOver()) {
+          Problem problem = pieces.problem();
+          return problem != null ? Optional.of(problem) : stream.finish().map(Problem::of);
+        } else if (body.isSilent()) {
+          return Optional.of(
+              Problem.of(408, "request_timeout", "Nothing has arrived for too long."));
+        }
+        if (body.mustEnd()) {
+          return Optional.of(
+              new Problem(503, "not_ready", true, "The server is stopping.", Map.of()));
+        }
+      }
     }
   }
 }

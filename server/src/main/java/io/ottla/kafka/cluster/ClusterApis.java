@@ -1,10 +1,24 @@
 package io.ottla.kafka.cluster;
 
 import io.ottla.kafka.request.Api;
+import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Response;
+import java.util.Collections;
 import java.util.List;
+import org.apache.kafka.common.message.CreateAclsRequestData;
+import org.apache.kafka.common.message.CreateAclsResponseData;
+import org.apache.kafka.common.message.CreateAclsResponseData.AclCreationResult;
+import org.apache.kafka.common.message.DeleteAclsRequestData;
+import org.apache.kafka.common.message.DeleteAclsResponseData;
+import org.apache.kafka.common.message.DeleteAclsResponseData.DeleteAclsFilterResult;
+import org.apache.kafka.common.message.DescribeAclsRequestData;
+import org.apache.kafka.common.message.DescribeAclsResponseData;
 import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.CreateAclsResponse;
+import org.apache.kafka.common.requests.DeleteAclsResponse;
+import org.apache.kafka.common.requests.DescribeAclsResponse;
 import org.apache.kafka.common.requests.ListPartitionReassignmentsResponse;
 
 /** The rows of the table of APIs by which clients find their way in a cluster. */
@@ -29,5 +43,40 @@ public final class ClusterApis {
     return new Response.Ready(
         new ListPartitionReassignmentsResponse(
             new ListPartitionReassignmentsResponseData().setErrorMessage(null)));
+  }
+
+  /**
+   * Refuses all requests about lists of rights, as a Kafka without an authorizer does. Tools know
+   * this answer and go on. Stateless.
+   */
+  private static final class Acls {
+    private static final short ERROR = Errors.SECURITY_DISABLED.code();
+    private static final String REASON = "Ottla has no ACLs: rights belong to tokens";
+
+    private Acls() {}
+
+    static Response describe(Call<DescribeAclsRequestData> call) {
+      return new Response.Ready(
+          new DescribeAclsResponse(
+              new DescribeAclsResponseData().setErrorCode(ERROR).setErrorMessage(REASON),
+              call.version()));
+    }
+
+    static Response create(Call<CreateAclsRequestData> call) {
+      var refused = new AclCreationResult().setErrorCode(ERROR).setErrorMessage(REASON);
+      return new Response.Ready(
+          new CreateAclsResponse(
+              new CreateAclsResponseData()
+                  .setResults(Collections.nCopies(call.body().creations().size(), refused))));
+    }
+
+    static Response delete(Call<DeleteAclsRequestData> call) {
+      var refused = new DeleteAclsFilterResult().setErrorCode(ERROR).setErrorMessage(REASON);
+      return new Response.Ready(
+          new DeleteAclsResponse(
+              new DeleteAclsResponseData()
+                  .setFilterResults(Collections.nCopies(call.body().filters().size(), refused)),
+              call.version()));
+    }
   }
 }

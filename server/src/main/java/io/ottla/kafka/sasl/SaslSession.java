@@ -1,12 +1,19 @@
 package io.ottla.kafka.sasl;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.ottla.access.caller.Authenticator.Claimed;
 import io.ottla.access.caller.Entrance;
 import io.ottla.access.caller.Principal;
+import io.ottla.access.scram.ScramExchange;
 import io.ottla.access.scram.ScramMechanism;
+import io.ottla.access.scram.ScramVerifier;
 import java.net.InetAddress;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
@@ -91,5 +98,94 @@ public final class SaslSession {
             .setErrorMessage(reason);
       }
     };
+  }
+
+  /** The mechanisms by which clients send a token: one of this server, or of its provider. */
+  private static final class TokenMechanisms {
+    static final String PLAIN = "PLAIN";
+    static final String BEARER = "OAUTHBEARER";
+
+    private static final byte[] NOTHING = {};
+
+    /** The name for whom to act, which does not count; the user's name; and the password. */
+    private static final Pattern PLAIN_FORM = Pattern.compile("[^\0]*\0([^\0]*)\0([^\0]+)");
+
+    /** The beginning of the field with the token, among fields that end with a byte of value 1. */
+    private static final String BEARER_FIELD = "auth=bearer ";
+
+    private TokenMechanisms() {}
+
+    /** Returns the mechanism with a password, which is the token (RFC 4616). */
+    static Mechanism plain(Entrance entrance) {
+      return message -> {
+        Matcher parts = PLAIN_FORM.matcher(new String(message, UTF_8));
+        return parts.matches()
+            ? known(entrance, parts.group(2))
+            : new SaslStep.Refused("The client has sent no password: it has to be a token.");
+      };
+    }
+
+    /** Returns the mechanism with a bearer token (RFC 7628). */
+    static Mechanism bearer(Entrance entrance) {
+      return message -> {
+        for (String field : new String(message, UTF_8).split("\1", -1)) {
+          if (field.regionMatches(true, 0, BEARER_FIELD, 0, BEARER_FIELD.length())) {
+            return known(entrance, field.substring(BEARER_FIELD.length()).strip());
+          }
+        }
+        return new SaslStep.Refused("The client has sent no bearer token.");
+      };
+    }
+
+    private static SaslStep known(Entrance entrance, String token) {
+      return entrance
+          .admit(token)
+          .<SaslStep>map(caller -> new SaslStep.Known(caller, NOTHING))
+          .orElseGet(() -> new SaslStep.Refused("The token is unknown, revoked or expired."));
+    }
+  }
+
+  /**
+   * The mechanism by which a client proves that it knows a token, and does not send it. The user's
+   * name is the name of the token. A wrong name gets the same answers as a wrong password, so that
+   * names cannot be tried out.
+   */
+  private static final class ScramToken implements Mechanism {
+    private final Entrance entrance;
+    private final ScramMechanism mechanism;
+    private @Nullable OpenExchange begun;
+
+    private record OpenExchange(ScramExchange exchange, Optional<Principal> caller) {}
+
+    ScramToken(Entrance entrance, ScramMechanism mechanism) {
+      this.entrance = entrance;
+      this.mechanism = mechanism;
+    }
+
+    @Override
+    public SaslStep take(byte[] message) {
+      String text = new String(message, UTF_8);
+      return begun == null ? begin(text) : finish(begun, text);
+    }
+
+    private SaslStep begin(String message) {
+      Optional<String> name = ScramExchange.name(message);
+      if (name.isEmpty()) {
+        return new SaslStep.Refused("The client's first message is not one of SCRAM.");
+      }
+      Optional<Claimed> claimed = entrance.claimed(name.get(), mechanism);
+      ScramVerifier verifier =
+          claimed.flatMap(Claimed::verifier).orElse(ScramVerifier.madeUp(mechanism, name.get()));
+      begun =
+          new OpenExchange(ScramExchange.begin(message, verifier), claimed.map(Claimed::caller));
+      return new SaslStep.Next(begun.exchange().answer().getBytes(UTF_8));
+    }
+
+    private static SaslStep finish(OpenExchange begun, String message) {
+      Optional<String> answer = begun.exchange().finish(message);
+      return answer.isPresent() && begun.caller().isPresent()
+          ? new SaslStep.Known(begun.caller().get(), answer.get().getBytes(UTF_8))
+          : new SaslStep.Refused("The password is not a valid token with this user name.");
+    }
   }
 }

@@ -14,6 +14,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -160,5 +161,29 @@ final class PinnedSources {
   /** The number of sources that are kept now. */
   int count() {
     return pinned.size();
+  }
+
+  /** A limit of bytes per second that several threads share. Thread-safe. */
+  private static final class CopyPace {
+    private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final long bytesPerSecond;
+
+    /** The time at which everything that was let through so far is paid for. */
+    private final AtomicLong freeAtNanos = new AtomicLong(System.nanoTime());
+
+    CopyPace(long bytesPerSecond) {
+      this.bytesPerSecond = bytesPerSecond;
+    }
+
+    /** Waits until earlier bytes are paid for, and then lets these through. */
+    void await(int bytes) {
+      long costNanos = bytes * SECOND_NANOS / bytesPerSecond;
+      long now = System.nanoTime();
+      long startNanos = freeAtNanos.getAndUpdate(free -> (free - now < 0 ? now : free) + costNanos);
+      for (long left = startNanos - now; left > 0; left = startNanos - System.nanoTime()) {
+        LockSupport.parkNanos(left);
+      }
+    }
   }
 }

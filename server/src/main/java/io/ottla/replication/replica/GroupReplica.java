@@ -15,12 +15,15 @@ import io.ottla.replication.journal.Envelope;
 import io.ottla.replication.journal.GroupNote;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.Collection;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.stream.LongStream;
@@ -37,6 +40,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.RaftServerAsynchronousProtocol;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.TransactionContext;
@@ -494,5 +498,43 @@ public final class GroupReplica extends JournalledState {
       fail("replica of group " + spec.number() + " closed itself", null);
     }
     state.close();
+  }
+
+  /**
+   * The stamps that tell a leader's entries from bytes that a client made up. A stamp is a random
+   * number, the same for all entries of a term. Nobody outside gets to know it. Thread-safe.
+   */
+  private static final class EntryStamps {
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    private final AtomicReference<TermStamp> newest = new AtomicReference<>(new TermStamp(-1, 0));
+
+    private record TermStamp(long term, long value) {}
+
+    /**
+     * Returns the stamp of a term, or of a newer term if there is one. A round of an older term
+     * gets no index, so its stamp does not matter.
+     */
+    long of(long term) {
+      TermStamp now = newest.get();
+      if (now.term() < term) {
+        TermStamp fresh = new TermStamp(term, RANDOM.nextLong());
+        now = newest.updateAndGet(old -> old.term() >= term ? old : fresh);
+      }
+      return now.value();
+    }
+  }
+
+  /** A checkpoint in the form of Ratis' snapshots. Ratis never asks for its files. */
+  private record Checkpointed(TermIndex at) implements SnapshotInfo {
+    @Override
+    public TermIndex getTermIndex() {
+      return at;
+    }
+
+    @Override
+    public List<FileInfo> getFiles() {
+      return List.of();
+    }
   }
 }

@@ -127,10 +127,6 @@ public final class AnswerDecoder {
     }
   }
 
-  boolean hasHead() {
-    return state != State.HEAD;
-  }
-
   boolean isComplete() {
     return state == State.COMPLETE;
   }

@@ -196,4 +196,13 @@ record DamageCase(int number, DamagedPart mode, Variant base, List<Done> done) {
         ? new DamageResult.Healed(server.age())
         : new DamageResult.Refused(refused);
   }
+
+  /** The failure of a server that has shown something wrong, which waiting does not make right. */
+  private static final class WrongException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    WrongException(String what) {
+      super(what);
+    }
+  }
 }

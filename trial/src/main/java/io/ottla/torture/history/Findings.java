@@ -48,19 +48,4 @@ public final class Findings {
         });
     return lines;
   }
-
-  /** Adds the anomalies of another instance, with a prefix before each description. */
-  public void addAll(Findings other, String prefix) {
-    for (Anomaly kind : other.counts().keySet()) {
-      List<String> found;
-      int count;
-      synchronized (other) {
-        found = List.copyOf(other.details.get(kind));
-        count = other.counts.get(kind);
-      }
-      for (int i = 0; i < count; i++) {
-        keep(kind, prefix + (i < found.size() ? found.get(i) : "one more"));
-      }
-    }
-  }
 }
