@@ -33,6 +33,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -416,5 +417,21 @@ class PermissionsTest {
         .atMost(Duration.ofSeconds(1))
         .until(() -> ended.isDone() && waiting.isDone());
     assertThat(status("guest", "GET /topic")).isEqualTo(401);
+  }
+
+  @Test
+  void changesOfATopicByTwoCallersAtOneTimeBothHold() throws Exception {
+    try (var beside = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (int bytes = 1_000_001; bytes <= 1_000_020; bytes++) {
+        String retention = "\"retention_bytes\":" + bytes;
+        String record = "\"max_record_bytes\":" + bytes;
+
+        var byOperator = beside.submit(() -> status("o", "PATCH /topic/other {" + retention + "}"));
+        assertThat(status("a", "PATCH /topic/other {" + record + "}")).isEqualTo(200);
+        assertThat(byOperator.get()).isEqualTo(200);
+
+        assertThat(send("a", "GET /topic/other").body()).contains(retention, record);
+      }
+    }
   }
 }
