@@ -98,6 +98,9 @@ final class Delivery {
     long pauseNanos = FIRST_PAUSE_NANOS;
     while (sendAndAwait()) {
       LockSupport.parkNanos(Math.min(pauseNanos, deadlineNanos - System.nanoTime()));
+      if (System.nanoTime() - deadlineNanos >= 0) {
+        break; // an attempt without time could only turn a certain refusal into an unknown outcome
+      }
       pauseNanos = Math.min(2 * pauseNanos, LONGEST_PAUSE_NANOS);
     }
     counts.nanos().addSince(startNanos);

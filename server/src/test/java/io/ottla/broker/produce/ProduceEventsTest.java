@@ -32,6 +32,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -282,6 +283,27 @@ class ProduceEventsTest {
     assertThat(refusal.appended()).contains(Appended.NO);
     assertThat(refusal.facts()).contains(new Fact.RetryAfter(1));
     assertThat(cluster.first.isIdle()).isTrue();
+  }
+
+  /** A further attempt would show, as it would meet a closed accumulator. */
+  @Test
+  void noAttemptBeginsAfterTheDeadline() {
+    cluster.first.lead(null);
+    cluster.betweenAttempts =
+        () -> {
+          Awaitility.await().pollDelay(WAITED_OUT).until(() -> true);
+          cluster.close();
+        };
+    var events = List.of(new Event(0, null, buffer("a"), List.of(), 1));
+
+    Refusal refusal =
+        refusal(
+            start(
+                new ProduceRequest(
+                    Optional.empty(), "liked", events, WAITED_OUT, Optional.empty())));
+
+    assertThat(refusal.code()).isEqualTo(RefusalCode.NO_LEADER);
+    assertThat(refusal.appended()).contains(Appended.NO);
   }
 
   @Test

@@ -45,6 +45,9 @@ final class ScriptedCluster implements ServingCluster, TopicDirectory, AutoClose
       GuardedClock.start(TimeSource.of(InstantSource.system()), Optional.empty());
   private long index;
 
+  /** Runs after an attempt of a publish, if another one may follow. */
+  volatile Runnable betweenAttempts = () -> {};
+
   private record ScriptedDataGroup(
       int number, ReplicationGroup replication, Accumulator accumulator) implements DataGroup {
     ScriptedDataGroup(int number, ReplicationGroup replication) {
@@ -156,5 +159,11 @@ final class ScriptedCluster implements ServingCluster, TopicDirectory, AutoClose
   @Override
   public void close() {
     groups.forEach(group -> group.accumulator().close());
+  }
+
+  @Override
+  public boolean isLedElsewhere() {
+    betweenAttempts.run();
+    return false;
   }
 }
