@@ -99,7 +99,10 @@ final class BrokerWatch implements AutoCloseable {
     }
   }
 
-  /** Returns the reasons why brokers have failed or wait, in brackets; empty if there are none. */
+  /**
+   * Returns the reasons why brokers have failed, wait or lack replicas, in brackets; empty if there
+   * are none.
+   */
   String whyBrokersAreAway() {
     List<String> away = new ArrayList<>();
     for (Broker broker : brokers) {
@@ -107,6 +110,10 @@ final class BrokerWatch implements AutoCloseable {
           .failure()
           .filter(_ -> broker.refusal().isEmpty())
           .ifPresent(failure -> away.add("broker " + broker.id() + ": " + failure.wireReason()));
+      if (broker.raft().filter(raft -> raft.rebuildsUnderWay() > 0).isPresent()) {
+        away.add(
+            "broker " + broker.id() + ": it has replicas that do not vote until they are rebuilt");
+      }
     }
     return away.isEmpty() ? "" : " (" + String.join("; ", away) + ")";
   }

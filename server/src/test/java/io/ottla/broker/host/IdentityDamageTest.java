@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -129,6 +130,13 @@ class IdentityDamageTest {
     startAndJudge(data, harm.toString(), harm);
 
     assertThat(leaderless).isEqualTo(1);
+
+    try (var recover = RecoverDeployment.open(List.of(data), disk, InstantSource.system())) {
+      TestDeployment.value(recover.recoverAllGroups("c1", 2, true));
+    }
+    startAndJudge(data, "after the recovery", harm);
+
+    assertThat(served).isEqualTo(1);
   }
 
   private void judge(Random random, String seed, int brokers, Path now, Path old)
@@ -297,7 +305,11 @@ class IdentityDamageTest {
       }
       Readiness readiness = new Readiness(deployment.deployment());
       if (!harm.mustServe() && mostBrokersAwaitARebuild(deployment)) {
-        assertThat(readiness.reasonsNotReady()).as(what).anyMatch(r -> r.contains("no leader"));
+        await(what)
+            .untilAsserted(
+                () ->
+                    assertThat(readiness.reasonsNotReady())
+                        .anyMatch(r -> r.matches(".*no leader.*until they are rebuilt.*")));
         leaderless++;
         return;
       }
