@@ -26,7 +26,7 @@ public final class Records {
   /**
    * Puts records into the answer for a partition. The bytes are not copied: they go from this
    * buffer to the socket, and a direct buffer saves another copy. So they must not change until the
-   * answer is written, which {@code Reply.Ready} reports.
+   * answer is written, which {@code Response.Ready} reports.
    *
    * @param batches whole record batches, from the position to the limit; may be empty, since some
    *     clients do not accept an answer without records
