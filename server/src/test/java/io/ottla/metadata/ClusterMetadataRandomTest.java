@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.log.batch.Compression;
 import io.ottla.replication.group.Entry;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -25,15 +26,8 @@ class ClusterMetadataRandomTest {
   private static final List<String> NAMES = List.of("a", "b", "c", "d", "e");
 
   @Test
-  void viewIsWhatASimpleModelSays() throws IOException {
-    Long replayedSeed = Long.getLong("ottla.seed");
-    if (replayedSeed != null) {
-      new Run(replayedSeed).go();
-      return;
-    }
-    for (int run = 0; run < 60; run++) {
-      new Run(System.nanoTime()).go();
-    }
+  void viewIsWhatASimpleModelSays() {
+    Seeds.tryEach(seed -> new Run(seed).go());
   }
 
   /** One sequence of commands and its model. */

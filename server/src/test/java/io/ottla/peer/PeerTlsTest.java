@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.access.certificate.CertificateAuthority;
+import io.ottla.access.certificate.TestCertificates;
 import io.ottla.disk.SystemDisk;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -39,8 +40,8 @@ class PeerTlsTest {
 
   @BeforeAll
   static void certificates() throws IOException {
-    CertificateAuthority authority = CertificateAuthority.open(new SystemDisk(), made);
-    authority.issue("server", List.of("127.0.0.1"));
+    CertificateAuthority authority = TestCertificates.copyTo(made);
+
     authority.issue("client", List.of("10.0.0.7"));
     client = files(made, "client", authority);
     Path elsewhere = made.resolve("elsewhere");

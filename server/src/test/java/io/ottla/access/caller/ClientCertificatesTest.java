@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.access.certificate.CertificateAuthority;
 import io.ottla.access.certificate.ClientAuthorities;
 import io.ottla.access.certificate.Pem;
+import io.ottla.access.certificate.TestCertificates;
 import io.ottla.access.right.Rights;
 import io.ottla.disk.SystemDisk;
 import java.io.IOException;
@@ -35,7 +36,7 @@ class ClientCertificatesTest {
 
   @BeforeEach
   void open() throws IOException {
-    authority = authority("a");
+    authority = TestCertificates.copyTo(directory.resolve("a"));
     authorities.replace(Pem.certificates(authority.certificate()));
   }
 
@@ -77,7 +78,8 @@ class ClientCertificatesTest {
 
   @Test
   void anExpiredCertificateIsOutAlsoOnceItWasKnown() throws IOException {
-    List<X509Certificate> chain = Pem.certificates(authority.issueForClient("shop"));
+    List<X509Certificate> chain =
+        Pem.certificates(authority.certificate().resolveSibling("shop.pem"));
     ClientCertificates certificates = with(Map.of("shop", PRODUCE));
     assertThat(certificates.authenticate(chain)).isPresent();
 
@@ -90,7 +92,8 @@ class ClientCertificatesTest {
 
   @Test
   void aCertificateIsOutWithItsAuthority() throws IOException {
-    List<X509Certificate> chain = Pem.certificates(authority.issueForClient("shop"));
+    List<X509Certificate> chain =
+        Pem.certificates(authority.certificate().resolveSibling("shop.pem"));
     ClientCertificates certificates = with(Map.of("shop", PRODUCE));
     assertThat(certificates.authenticate(chain)).isPresent();
 

@@ -3,6 +3,7 @@ package io.ottla.broker.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.access.certificate.CertificateAuthority;
+import io.ottla.access.certificate.TestCertificates;
 import io.ottla.disk.SystemDisk;
 import io.ottla.peer.PeerFiles;
 import io.ottla.peer.PeerTls;
@@ -50,13 +51,13 @@ class SlowNodesTest {
 
   @BeforeEach
   void layCables() throws IOException {
-    CertificateAuthority authority = CertificateAuthority.open(new SystemDisk(), directory);
-    authority.issue("node", List.of("127.0.0.1"));
+    CertificateAuthority authority = TestCertificates.copyTo(directory);
+
     tls =
         PeerTls.open(
             new PeerFiles(
-                directory.resolve("node.pem"),
-                directory.resolve("node-key.pem"),
+                directory.resolve("server.pem"),
+                directory.resolve("server-key.pem"),
                 authority.certificate()));
     ports = FreePorts.find(3);
     for (int port : ports) {

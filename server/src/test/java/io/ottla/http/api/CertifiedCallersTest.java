@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.access.caller.ClientCertificates;
 import io.ottla.access.caller.Entrance;
 import io.ottla.access.certificate.CertificateAuthority;
+import io.ottla.access.certificate.TestCertificates;
 import io.ottla.access.certificate.TlsFiles;
 import io.ottla.access.certificate.TlsIdentity;
 import io.ottla.access.right.Rights;
@@ -51,8 +52,8 @@ class CertifiedCallersTest {
 
   @BeforeAll
   static void start() throws Exception {
-    authority = CertificateAuthority.open(new SystemDisk(), directory.resolve("certs"));
-    Path certificate = authority.issue("server", List.of("localhost"));
+    authority = TestCertificates.copyTo(directory.resolve("certs"));
+    Path certificate = authority.certificate().resolveSibling("server.pem");
     for (String client : List.of(OPERATOR, WRITER, STRANGER)) {
       authority.issueForClient(client);
     }

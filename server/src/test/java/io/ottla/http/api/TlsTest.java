@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ottla.access.caller.Entrance;
 import io.ottla.access.certificate.CertificateAuthority;
 import io.ottla.access.certificate.Pem;
+import io.ottla.access.certificate.TestCertificates;
 import io.ottla.access.certificate.TlsFiles;
 import io.ottla.access.certificate.TlsIdentity;
-import io.ottla.disk.SystemDisk;
 import io.ottla.http.head.Sites;
 import io.ottla.http.server.HttpServer;
 import java.io.IOException;
@@ -34,15 +34,12 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A server that speaks TLS. */
 class TlsTest {
-  /** The certificates are made once. Each test gets a copy, which it may change. */
-  @TempDir private static Path originals;
 
   @TempDir private Path directory;
 
@@ -51,19 +48,10 @@ class TlsTest {
   private TlsIdentity identity;
   private ServedDeployment server;
 
-  @BeforeAll
-  static void makeCertificates() throws IOException {
-    CertificateAuthority.open(new SystemDisk(), originals)
-        .issue("server", List.of("localhost", "127.0.0.1"));
-  }
-
   @BeforeEach
   void start() throws IOException {
-    Path copies = Files.createDirectory(directory.resolve("certs"));
-    for (Path file : new SystemDisk().list(originals)) {
-      Files.copy(file, copies.resolve(file.getFileName()));
-    }
-    authority = CertificateAuthority.open(new SystemDisk(), copies);
+    Path copies = directory.resolve("certs");
+    authority = TestCertificates.copyTo(copies);
     certificate = copies.resolve("server.pem");
     identity = TlsIdentity.start(files());
     server =

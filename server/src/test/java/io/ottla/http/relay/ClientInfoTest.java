@@ -3,8 +3,7 @@ package io.ottla.http.relay;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.access.certificate.CertificateAuthority;
-import io.ottla.disk.SystemDisk;
+import io.ottla.access.certificate.TestCertificates;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -36,7 +35,7 @@ class ClientInfoTest {
 
   @Test
   void theLeadingNodeSeesTheClientsAddressAndCertificate() throws Exception {
-    Path file = CertificateAuthority.open(new SystemDisk(), directory).issueForClient("shop");
+    Path file = TestCertificates.copyTo(directory).certificate().resolveSibling("shop.pem");
     Certificate own;
     try (var in = Files.newInputStream(file)) {
       own = CertificateFactory.getInstance("X.509").generateCertificate(in);

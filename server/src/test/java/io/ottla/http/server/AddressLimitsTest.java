@@ -6,9 +6,9 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.access.caller.Entrance;
 import io.ottla.access.certificate.CertificateAuthority;
 import io.ottla.access.certificate.Pem;
+import io.ottla.access.certificate.TestCertificates;
 import io.ottla.access.certificate.TlsFiles;
 import io.ottla.access.certificate.TlsIdentity;
-import io.ottla.disk.SystemDisk;
 import io.ottla.http.admission.AddressLimit;
 import io.ottla.http.head.Sites;
 import io.ottla.http.json.JsonBuffer;
@@ -167,8 +167,8 @@ class AddressLimitsTest {
 
   @Test
   void whoeverBeginsNoHandshakeIsClosedAndKeepsNobodyOut() throws Exception {
-    CertificateAuthority authority = CertificateAuthority.open(new SystemDisk(), directory);
-    Path certificate = authority.issue("server", List.of("localhost"));
+    CertificateAuthority authority = TestCertificates.copyTo(directory);
+    Path certificate = authority.certificate().resolveSibling("server.pem");
     try (TlsIdentity identity =
         TlsIdentity.start(
             new TlsFiles(

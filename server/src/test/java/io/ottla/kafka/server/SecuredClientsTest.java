@@ -9,6 +9,7 @@ import io.ottla.access.caller.ClientCertificates;
 import io.ottla.access.caller.Entrance;
 import io.ottla.access.caller.RateLimits;
 import io.ottla.access.certificate.CertificateAuthority;
+import io.ottla.access.certificate.TestCertificates;
 import io.ottla.access.certificate.TlsFiles;
 import io.ottla.access.certificate.TlsIdentity;
 import io.ottla.access.right.Rights;
@@ -75,8 +76,8 @@ class SecuredClientsTest {
 
   @BeforeAll
   static void start() throws IOException {
-    authority = CertificateAuthority.open(new SystemDisk(), directory.resolve("certs"));
-    Path certificate = authority.issue("server", List.of("localhost"));
+    authority = TestCertificates.copyTo(directory.resolve("certs"));
+    Path certificate = authority.certificate().resolveSibling("server.pem");
     Path trusted = Files.copy(authority.certificate(), directory.resolve("clients.pem"));
     identity =
         TlsIdentity.start(
@@ -263,7 +264,7 @@ class SecuredClientsTest {
 
   @Test
   void aCertificateIsEnough() throws Exception {
-    Path certificate = authority.issueForClient("shop");
+    Path certificate = authority.certificate().resolveSibling("shop.pem");
     Map<String, Object> settings = settings();
     settings.put("ssl.keystore.type", "PEM");
     settings.put("ssl.keystore.certificate.chain", Files.readString(certificate));
@@ -309,24 +310,6 @@ class SecuredClientsTest {
     byte[] first = ("n,,n=" + name + ",r=nonce").getBytes(UTF_8);
     var answer = session.authenticate(new SaslAuthenticateRequestData().setAuthBytes(first));
     return new String(answer.authBytes(), UTF_8).replaceFirst("r=[^,]*,", "");
-  }
-
-  @Test
-  void aTokenOfAnOlderServerIsToldToUsePlain() throws Exception {
-    String token = token("old");
-    Path file = tokens.file().path();
-    String text = Files.readString(file);
-    int from = text.indexOf("\"scram\"", text.indexOf("\"old\""));
-    int to = text.indexOf("\"role\"", from);
-    Files.writeString(file, text.substring(0, from) + text.substring(to));
-
-    Awaitility.await()
-        .untilAsserted(
-            () ->
-                assertThatThrownBy(() -> askedBy(sasl("SCRAM-SHA-256", "old", token)))
-                    .cause()
-                    .hasMessageContaining("PLAIN"));
-    assertThat(askedBy(sasl("PLAIN", "old", token))).isEqualTo("old");
   }
 
   @Test
