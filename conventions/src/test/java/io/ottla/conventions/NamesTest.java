@@ -61,7 +61,7 @@ class NamesTest {
       }
     }
 
-    assertThat(places).containsKeys("server: Outcome", "server: NewTopic");
+    assertThat(places).containsKeys("server: Outcome", "server: TopicRequest");
     assertThat(places.entrySet().stream().filter(named -> named.getValue().size() > 1)).isEmpty();
   }
 

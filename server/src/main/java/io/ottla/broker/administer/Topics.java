@@ -59,22 +59,6 @@ public final class Topics {
     this.timeout = timeout;
   }
 
-  /**
-   * A request to create a topic. Absent settings get their defaults; those for partitions and
-   * retention come from the cluster.
-   */
-  public record NewTopic(
-      Optional<String> cluster,
-      String name,
-      OptionalInt partitions,
-      OptionalDouble retentionHours,
-      OptionalLong retentionBytes,
-      OptionalLong segmentBytes,
-      Optional<Compression> compression,
-      Optional<CleanupPolicy> cleanupPolicy,
-      OptionalInt maxRecordBytes,
-      Optional<TimestampType> timestampType) {}
-
   /** The topic that a request would make. */
   public record CheckedTopic(int partitions, TopicConfig config) {}
 
@@ -85,16 +69,16 @@ public final class Topics {
    * Creates the topic. After {@code NOT_COMMITTED} or {@code NOT_READY}, the topic may exist; after
    * any other refusal, this request has created nothing.
    */
-  public Answer<TopicDescription> create(NewTopic request) {
-    return planned(request).then(this::create);
+  public Answer<TopicDescription> create(TopicRequest request) {
+    return planCreation(request).then(this::create);
   }
 
   /**
    * Returns what {@link #create} would make, or the refusal that it would give before it makes
    * anything.
    */
-  public Answer<CheckedTopic> check(NewTopic request) {
-    return planned(request)
+  public Answer<CheckedTopic> checkCreation(TopicRequest request) {
+    return planCreation(request)
         .then(
             plan ->
                 plan.cluster().view().topic(plan.name()).isPresent()
@@ -102,26 +86,20 @@ public final class Topics {
                     : Answer.ok(new CheckedTopic(plan.partitions(), plan.config())));
   }
 
-  private Answer<PlannedCreation> planned(NewTopic request) {
+  private Answer<PlannedCreation> planCreation(TopicRequest request) {
     Optional<Refusal> badName = TopicRules.nameRefusal(request.name());
     if (badName.isPresent()) {
       return Answer.refused(badName.get());
     }
-    return deployment.readyCluster(request.cluster()).then(cluster -> planned(cluster, request));
+    return deployment
+        .readyCluster(request.cluster())
+        .then(cluster -> planCreation(cluster, request));
   }
 
-  private Answer<PlannedCreation> planned(Cluster cluster, NewTopic request) {
+  private Answer<PlannedCreation> planCreation(Cluster cluster, TopicRequest request) {
     int partitions = request.partitions().orElse(cluster.identity().defaultPartitions());
-    TopicConfig defaults = TopicConfig.withRetention(cluster.identity().retentionHours());
     TopicConfig config =
-        new TopicConfig(
-            request.retentionHours().orElse(defaults.retentionHours()),
-            request.retentionBytes().orElse(defaults.retentionBytes()),
-            request.segmentBytes().orElse(defaults.segmentBytes()),
-            request.compression().orElse(defaults.compression()),
-            request.cleanupPolicy().orElse(defaults.cleanupPolicy()),
-            request.maxRecordBytes().orElse(defaults.maxRecordBytes()),
-            request.timestampType().orElse(defaults.timestampType()));
+        request.over(TopicConfig.withRetention(cluster.identity().retentionHours()));
     Optional<Refusal> bad =
         TopicRules.partitionsRefusal(partitions, deployment.mostTopicPartitions())
             .or(() -> TopicRules.configRefusal(config))
@@ -185,8 +163,11 @@ public final class Topics {
             });
   }
 
-  /** A request to change a topic; absent settings stay unchanged. */
-  public record TopicChange(
+  /**
+   * A request to create or change a topic. Absent settings stay unchanged, or get their defaults.
+   * Those for partitions and retention come from the cluster.
+   */
+  public record TopicRequest(
       Optional<String> cluster,
       String name,
       OptionalInt partitions,
@@ -198,9 +179,20 @@ public final class Topics {
       OptionalInt maxRecordBytes,
       Optional<TimestampType> timestampType) {
 
+    private TopicConfig over(TopicConfig base) {
+      return new TopicConfig(
+          retentionHours.orElse(base.retentionHours()),
+          retentionBytes.orElse(base.retentionBytes()),
+          segmentBytes.orElse(base.segmentBytes()),
+          compression.orElse(base.compression()),
+          cleanupPolicy.orElse(base.cleanupPolicy()),
+          maxRecordBytes.orElse(base.maxRecordBytes()),
+          timestampType.orElse(base.timestampType()));
+    }
+
     /** Returns a request that only gives the topic more partitions. */
-    public static TopicChange toPartitions(Optional<String> cluster, String name, int partitions) {
-      return new TopicChange(
+    public static TopicRequest toPartitions(Optional<String> cluster, String name, int partitions) {
+      return new TopicRequest(
           cluster,
           name,
           OptionalInt.of(partitions),
@@ -221,9 +213,9 @@ public final class Topics {
    * Changes the topic. After {@code NOT_COMMITTED} or {@code NOT_READY}, the change may have been
    * made; after any other refusal, nothing has changed.
    */
-  public Answer<TopicDescription> alter(TopicChange request) {
+  public Answer<TopicDescription> alter(TopicRequest request) {
     while (true) {
-      Answer<PlannedChange> planned = planned(request);
+      Answer<PlannedChange> planned = planChange(request);
       if (!(planned instanceof Answer.Ok<PlannedChange>(PlannedChange change))) {
         return planned.then(this::submit);
       }
@@ -232,7 +224,7 @@ public final class Topics {
       CompletableFuture<Done> other = underWay.putIfAbsent(topic, turn);
       if (other == null) {
         try {
-          return planned(request).then(this::submit);
+          return planChange(request).then(this::submit);
         } finally {
           underWay.remove(topic);
           turn.complete(Done.DONE);
@@ -243,31 +235,22 @@ public final class Topics {
   }
 
   /** Returns the refusal that {@link #alter} would give before it changes anything, if any. */
-  public Answer<Done> check(TopicChange request) {
-    return planned(request).then(change -> Answer.ok(Done.DONE));
+  public Answer<Done> checkChange(TopicRequest request) {
+    return planChange(request).then(change -> Answer.ok(Done.DONE));
   }
 
-  private Answer<PlannedChange> planned(TopicChange request) {
+  private Answer<PlannedChange> planChange(TopicRequest request) {
     Optional<Refusal> badName = TopicRules.nameRefusal(request.name());
     if (badName.isPresent()) {
       return Answer.refused(badName.get());
     }
     return deployment
         .readyTopic(request.cluster(), request.name())
-        .then(found -> planned(found.cluster(), found.topic(), request));
+        .then(found -> planChange(found.cluster(), found.topic(), request));
   }
 
-  private Answer<PlannedChange> planned(Cluster cluster, Topic topic, TopicChange request) {
-    TopicConfig before = topic.config();
-    TopicConfig config =
-        new TopicConfig(
-            request.retentionHours().orElse(before.retentionHours()),
-            request.retentionBytes().orElse(before.retentionBytes()),
-            request.segmentBytes().orElse(before.segmentBytes()),
-            request.compression().orElse(before.compression()),
-            request.cleanupPolicy().orElse(before.cleanupPolicy()),
-            request.maxRecordBytes().orElse(before.maxRecordBytes()),
-            request.timestampType().orElse(before.timestampType()));
+  private Answer<PlannedChange> planChange(Cluster cluster, Topic topic, TopicRequest request) {
+    TopicConfig config = request.over(topic.config());
     int partitions = request.partitions().orElse(topic.partitions());
     Optional<Refusal> badPartitions =
         partitions == topic.partitions()

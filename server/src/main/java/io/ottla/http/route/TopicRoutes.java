@@ -29,19 +29,6 @@ import java.util.Set;
 
 /** The routes of topics. Thread-safe. */
 public final class TopicRoutes {
-  private static final KnownFields CREATE_FIELDS =
-      KnownFields.of(
-              Set.of(
-                  "name",
-                  "cluster",
-                  "partitions",
-                  "retention_bytes",
-                  "segment_bytes",
-                  "compression",
-                  "cleanup_policy",
-                  "max_record_bytes",
-                  "timestamp_type"))
-          .and(TopicFields.RETENTION);
   private static final Set<String> VOLUME_FIELDS =
       Set.of("cluster", "partition", "since", "until", "buckets");
   private static final int USUAL_BUCKETS = 60;
@@ -58,6 +45,7 @@ public final class TopicRoutes {
                   "max_record_bytes",
                   "timestamp_type"))
           .and(TopicFields.RETENTION);
+  private static final KnownFields CREATE_FIELDS = ALTER_FIELDS.and(Set.of("name"));
 
   private final UseCases use;
 
@@ -79,18 +67,7 @@ public final class TopicRoutes {
   /** {@code POST /topic}: makes a topic. */
   private Reply create(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(CREATE_FIELDS);
-    var wanted =
-        new Topics.NewTopic(
-            fields.text("cluster"),
-            fields.requiredText("name"),
-            TopicFields.partitions(fields),
-            TopicFields.retentionHours(fields),
-            TopicFields.retentionBytes(fields),
-            TopicFields.segmentBytes(fields),
-            TopicFields.compression(fields),
-            TopicFields.cleanupPolicy(fields),
-            TopicFields.maxRecordBytes(fields),
-            TopicFields.timestampType(fields));
+    var wanted = topicRequest(fields, fields.requiredText("name"));
     return Reply.json(201, TopicJson.of(orProblem(use.topics().create(wanted))));
   }
 
@@ -150,18 +127,7 @@ public final class TopicRoutes {
   /** {@code PATCH /topic/{name}}: changes settings, or adds partitions. */
   private Reply alter(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(ALTER_FIELDS);
-    var wanted =
-        new Topics.TopicChange(
-            fields.text("cluster"),
-            request.pathParameter(0),
-            TopicFields.partitions(fields),
-            TopicFields.retentionHours(fields),
-            TopicFields.retentionBytes(fields),
-            TopicFields.segmentBytes(fields),
-            TopicFields.compression(fields),
-            TopicFields.cleanupPolicy(fields),
-            TopicFields.maxRecordBytes(fields),
-            TopicFields.timestampType(fields));
+    var wanted = topicRequest(fields, request.pathParameter(0));
     return Reply.json(200, TopicJson.of(orProblem(use.topics().alter(wanted))));
   }
 
@@ -188,5 +154,20 @@ public final class TopicRoutes {
     Optional<String> cluster = request.fields(Set.of("cluster")).text("cluster");
     orProblem(use.topics().delete(cluster, request.pathParameter(0)));
     return Reply.noContent();
+  }
+
+  private static Topics.TopicRequest topicRequest(Fields fields, String name)
+      throws InvalidJsonException {
+    return new Topics.TopicRequest(
+        fields.text("cluster"),
+        name,
+        TopicFields.partitions(fields),
+        TopicFields.retentionHours(fields),
+        TopicFields.retentionBytes(fields),
+        TopicFields.segmentBytes(fields),
+        TopicFields.compression(fields),
+        TopicFields.cleanupPolicy(fields),
+        TopicFields.maxRecordBytes(fields),
+        TopicFields.timestampType(fields));
   }
 }

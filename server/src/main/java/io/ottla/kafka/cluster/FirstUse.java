@@ -78,7 +78,7 @@ public final class FirstUse {
     }
     String cluster = call.seat().cluster().name();
     var request =
-        new Topics.NewTopic(
+        new Topics.TopicRequest(
             Optional.of(cluster),
             topic,
             OptionalInt.empty(),

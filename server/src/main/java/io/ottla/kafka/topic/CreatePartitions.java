@@ -62,10 +62,10 @@ final class CreatePartitions implements Handler<CreatePartitionsRequestData> {
       Call<CreatePartitionsRequestData> call, CreatePartitionsTopic topic) {
     Topics topics = call.useCases().topics();
     var request =
-        Topics.TopicChange.toPartitions(
+        Topics.TopicRequest.toPartitions(
             Administration.clusterName(call), topic.name(), topic.count());
     return call.body().validateOnly()
-        ? topics.check(request)
+        ? topics.checkChange(request)
         : topics.alter(request).then(altered -> Answer.ok(Done.DONE));
   }
 }

@@ -144,7 +144,7 @@ final class CreateTopics implements Handler<CreateTopicsRequestData> {
     int partitions =
         topic.assignments().isEmpty() ? topic.numPartitions() : topic.assignments().size();
     var request =
-        new Topics.NewTopic(
+        new Topics.TopicRequest(
             Administration.clusterName(call),
             topic.name(),
             partitions == UNSPECIFIED ? OptionalInt.empty() : OptionalInt.of(partitions),
@@ -157,7 +157,7 @@ final class CreateTopics implements Handler<CreateTopicsRequestData> {
             Optional.of(config.timestampType()));
     if (call.body().validateOnly()) {
       return topics
-          .check(request)
+          .checkCreation(request)
           .then(plan -> Answer.ok(made(cluster, topic, plan.partitions(), plan.config())));
     }
     return topics

@@ -79,7 +79,7 @@ final class SettingChanges {
     TopicConfig present = topic.config();
     Topics topics = call.useCases().topics();
     var request =
-        new Topics.TopicChange(
+        new Topics.TopicRequest(
             Administration.clusterName(call),
             topic.name(),
             OptionalInt.empty(),
@@ -95,7 +95,7 @@ final class SettingChanges {
                 : OptionalInt.of(wanted.maxRecordBytes()),
             Optional.of(wanted.timestampType()).filter(type -> type != present.timestampType()));
     return isTrial || wanted.equals(present)
-        ? topics.check(request)
+        ? topics.checkChange(request)
         : topics.alter(request).then(altered -> Answer.ok(Done.DONE));
   }
 

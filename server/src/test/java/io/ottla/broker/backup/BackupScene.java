@@ -76,7 +76,7 @@ final class BackupScene implements AutoCloseable {
     value(
         use.topics()
             .create(
-                new Topics.NewTopic(
+                new Topics.TopicRequest(
                     Optional.of(cluster),
                     name,
                     OptionalInt.of(partitions),

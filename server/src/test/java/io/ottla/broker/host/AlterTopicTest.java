@@ -109,9 +109,9 @@ class AlterTopicTest {
     return TestDeployment.awaitLed(deployment.deployment().all().getFirst().dataGroup(1));
   }
 
-  private static Topics.TopicChange change(
+  private static Topics.TopicRequest change(
       OptionalLong retentionBytes, OptionalInt maxRecordBytes) {
-    return new Topics.TopicChange(
+    return new Topics.TopicRequest(
         Optional.empty(),
         "t",
         OptionalInt.empty(),

@@ -167,7 +167,7 @@ class CompactionWithoutCodecTest {
     value(
         new Topics(deployment.deployment())
             .create(
-                new Topics.NewTopic(
+                new Topics.TopicRequest(
                     Optional.empty(),
                     codec.text(),
                     OptionalInt.of(GROUPS),

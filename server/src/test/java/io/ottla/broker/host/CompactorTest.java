@@ -273,7 +273,7 @@ class CompactorTest {
     value(
         new Topics(deployment.deployment())
             .create(
-                new Topics.NewTopic(
+                new Topics.TopicRequest(
                     Optional.empty(),
                     "t",
                     OptionalInt.of(3),
@@ -289,7 +289,7 @@ class CompactorTest {
   private static Answer<TopicDescription> alter(TestDeployment deployment, CleanupPolicy policy) {
     return new Topics(deployment.deployment())
         .alter(
-            new Topics.TopicChange(
+            new Topics.TopicRequest(
                 Optional.empty(),
                 "t",
                 OptionalInt.empty(),

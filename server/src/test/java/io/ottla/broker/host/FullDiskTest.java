@@ -306,7 +306,7 @@ class FullDiskTest {
     return ClusterDescriptions.of(cluster(deployment)).brokers().get(broker - 1);
   }
 
-  private static Topics.NewTopic topicRequest(String name) {
+  private static Topics.TopicRequest topicRequest(String name) {
     return TestDeployment.topicRequest(name, 1);
   }
 

@@ -164,7 +164,7 @@ final class PowerLife {
     value(
         new Topics(deployment.deployment())
             .create(
-                new Topics.NewTopic(
+                new Topics.TopicRequest(
                     Optional.of(CLUSTER),
                     name,
                     OptionalInt.of(3),

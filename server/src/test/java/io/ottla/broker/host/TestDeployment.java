@@ -183,8 +183,8 @@ public final class TestDeployment implements AutoCloseable {
     return value(new Topics(deployment).create(topicRequest(name, partitions)));
   }
 
-  public static Topics.NewTopic topicRequest(String name, int partitions) {
-    return new Topics.NewTopic(
+  public static Topics.TopicRequest topicRequest(String name, int partitions) {
+    return new Topics.TopicRequest(
         Optional.empty(),
         name,
         OptionalInt.of(partitions),

@@ -65,7 +65,7 @@ class UnansweredTopicTest {
         var request = TestDeployment.topicRequest("t", 1);
         new Topics(test.deployment())
             .create(
-                new Topics.NewTopic(
+                new Topics.TopicRequest(
                     Optional.of(name),
                     request.name(),
                     request.partitions(),

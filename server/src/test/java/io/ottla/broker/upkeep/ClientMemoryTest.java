@@ -303,7 +303,7 @@ class ClientMemoryTest {
 
   private static Answer<TopicDescription> grow(TestDeployment deployment, int partitions) {
     return new Topics(deployment.deployment())
-        .alter(Topics.TopicChange.toPartitions(Optional.empty(), "large", partitions));
+        .alter(Topics.TopicRequest.toPartitions(Optional.empty(), "large", partitions));
   }
 
   private static Answer<ConsumerMembership> consumer(Consumers create) {

@@ -113,7 +113,7 @@ public final class ServedTopics implements AutoCloseable {
         useCases
             .topics()
             .create(
-                new Topics.NewTopic(
+                new Topics.TopicRequest(
                     Optional.empty(),
                     name,
                     OptionalInt.of(partitions),

@@ -92,7 +92,7 @@ final class ServedGroups implements AutoCloseable {
     value(
         uses.topics()
             .create(
-                new Topics.NewTopic(
+                new Topics.TopicRequest(
                     Optional.empty(),
                     name,
                     OptionalInt.of(partitions),

@@ -146,7 +146,7 @@ class SurvivingProducerTest {
         useCases
             .topics()
             .create(
-                new Topics.NewTopic(
+                new Topics.TopicRequest(
                     Optional.empty(),
                     "survives",
                     OptionalInt.of(BROKERS),

@@ -58,7 +58,7 @@ final class ServedCluster implements AutoCloseable {
         useCases
             .topics()
             .create(
-                new Topics.NewTopic(
+                new Topics.TopicRequest(
                     Optional.empty(),
                     TOPIC,
                     OptionalInt.of(3),
