@@ -11,7 +11,7 @@
 
   <artifactId>ottla-engine</artifactId>
   <name>Ottla engine</name>
-  <description>The common classes of Apache Ratis, with the processor's checksum in place of one in Java.</description>
+  <description>The common classes of Apache Ratis, with a faster checksum and a signal that is never lost.</description>
 
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
@@ -24,7 +24,7 @@
 
   <build>
     <plugins>
-      <!-- All of ratis-common but the one class that this module replaces. So no class exists twice, and the order of a class path does not matter. -->
+      <!-- All of ratis-common but the two classes that this module replaces. So no class exists twice, and the order of a class path does not matter. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
@@ -40,7 +40,7 @@
                   <groupId>org.apache.ratis</groupId>
                   <artifactId>ratis-common</artifactId>
                   <version>${ratis.version}</version>
-                  <excludes>org/apache/ratis/util/PureJavaCrc32C.class,META-INF/MANIFEST.MF,META-INF/maven/**</excludes>
+                  <excludes>org/apache/ratis/util/PureJavaCrc32C.class,org/apache/ratis/util/AwaitForSignal.class,META-INF/MANIFEST.MF,META-INF/maven/**</excludes>
                 </artifactItem>
               </artifactItems>
             </configuration>

@@ -317,6 +317,11 @@ public final class ConsumerCoordinator {
     return new Decision<>(records, sequence, new Decision.Granted<>(new Acknowledged()));
   }
 
+  /** Returns the time of the next sweep, or now while there are members. */
+  long dueMs(long nowMs) {
+    return sessions.isEmpty() ? sweptAtMs + SWEEP_EVERY_MS : nowMs;
+  }
+
   /** Returns the time of the member's last heartbeat; empty if there was none here. */
   OptionalLong lastSeenMs(MemberName member) {
     ConsumerSession session =

@@ -92,6 +92,13 @@ public final class Coordinators {
     return new Decision<>(records, sequence, second.outcome());
   }
 
+  /**
+   * Returns the time up to which a tick does nothing, unless a request comes or a topic changes.
+   */
+  public long dueMs(long nowMs) {
+    return Math.min(own.dueMs(), Math.min(classic.dueMs(nowMs), consumer.dueMs(nowMs)));
+  }
+
   /** Notes that all decisions up to this sequence are applied. */
   public void appliedUpTo(long sequence) {
     own.appliedUpTo(sequence);

@@ -410,6 +410,13 @@ public final class GroupCoordinator {
     return pass(sessions.groupsWithSilentMembers(groups, nowMs), topics, nowMs, forgetting);
   }
 
+  /**
+   * Returns the time up to which a tick does nothing, unless a request comes or a topic changes.
+   */
+  long dueMs() {
+    return Math.min(sweptAtMs + SWEEP_EVERY_MS, sessions.firstEndMs(groups));
+  }
+
   /** Runs the slow tick, which checks every group, even those without requests. */
   private Decision<Forgotten> sweep(ExistingTopics topics, long nowMs, Forgetting forgetting) {
     List<Group> all = new ArrayList<>(groups.groups());

@@ -95,8 +95,9 @@ final class Session {
     return Math.min(quietSinceMs, nowMs);
   }
 
-  boolean isOver(long nowMs, long timeoutMs) {
-    return nowMs - quietSinceMs > timeoutMs || nowMs > returnUntilMs;
+  /** Returns the last moment of the session, unless its member is heard again. */
+  long lastsUntilMs(long timeoutMs) {
+    return Math.min(quietSinceMs + timeoutMs, returnUntilMs);
   }
 
   void beginPoll(long poll) {

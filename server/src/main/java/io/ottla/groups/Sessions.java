@@ -121,11 +121,26 @@ final class Sessions {
 
   /** Returns whether the member is active and was silent for too long. */
   boolean isOver(Group group, String memberId, long nowMs) {
-    Optional<Member> member = group.member(memberId).filter(Member::active);
-    return member.isPresent()
-        && find(group.name(), memberId)
-            .filter(s -> s.isOver(nowMs, member.get().subscription().sessionTimeoutMs()))
-            .isPresent();
+    return nowMs > lastsUntilMs(group, memberId);
+  }
+
+  private long lastsUntilMs(Group group, String memberId) {
+    return group
+        .member(memberId)
+        .filter(Member::active)
+        .map(member -> member.subscription().sessionTimeoutMs())
+        .flatMap(timeoutMs -> find(group.name(), memberId).map(s -> s.lastsUntilMs(timeoutMs)))
+        .orElse(Long.MAX_VALUE);
+  }
+
+  /** Returns the time after which the first session ends; the largest number if none does. */
+  long firstEndMs(GroupView groups) {
+    return byGroup.keySet().stream()
+        .flatMap(name -> groups.group(name).stream())
+        .flatMapToLong(
+            group -> group.members().keySet().stream().mapToLong(id -> lastsUntilMs(group, id)))
+        .min()
+        .orElse(Long.MAX_VALUE);
   }
 
   /** Returns the time after which the silent member is forgotten. */

@@ -12,11 +12,18 @@ import java.util.concurrent.TimeUnit;
 public final class RecurringTask implements AutoCloseable {
   private final String name;
   private final Duration pause;
+  private final Activity activity;
   private final Runnable task;
   private final CountDownLatch closed = new CountDownLatch(1);
 
-  /** Creates a task; the caller starts it. */
+  /** Creates a task that keeps its pace whatever happens; the caller starts it. */
   public RecurringTask(String name, Duration pause, Runnable task) {
+    this(name, pause, Activity.CONSTANT, task);
+  }
+
+  /** Creates a task that sleeps while the activity is idle; the caller starts it. */
+  public RecurringTask(String name, Duration pause, Activity activity, Runnable task) {
+    this.activity = activity;
     this.name = name;
     this.pause = pause;
     this.task = task;
@@ -28,7 +35,10 @@ public final class RecurringTask implements AutoCloseable {
   }
 
   private boolean turn() throws InterruptedException {
-    if (closed.await(pause.toNanos(), TimeUnit.NANOSECONDS)) {
+    if (!closed.await(pause.toNanos(), TimeUnit.NANOSECONDS)) {
+      activity.sleepWhileIdle(Activity.LONGEST_SLEEP.minus(pause));
+    }
+    if (isClosed()) {
       return false;
     }
     task.run();
@@ -44,5 +54,6 @@ public final class RecurringTask implements AutoCloseable {
   @Override
   public void close() {
     closed.countDown();
+    activity.note();
   }
 }

@@ -10,6 +10,7 @@ import io.ottla.replication.network.VoteGuard;
 import io.ottla.replication.replica.GroupReplica;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -27,11 +28,11 @@ import org.slf4j.LoggerFactory;
  * other members, and the checksums of its votes. Thread-safe.
  *
  * <p>Under load, a broker writes its notes once per period and forces every tenth write. While
- * nothing happens, it writes nothing.
+ * nothing happens, it sleeps.
  */
 final class NoteKeeper {
   private static final Logger LOG = LoggerFactory.getLogger(NoteKeeper.class);
-  private static final long EVERY_MS = 100;
+  private static final Duration PERIOD = Duration.ofMillis(100);
   private static final TermIndex NOWHERE = TermIndex.INITIAL_VALUE;
 
   private final RaftBrokerConfig config;
@@ -71,7 +72,7 @@ final class NoteKeeper {
   }
 
   void start(Consumer<Throwable> onFailed) {
-    notes.every(EVERY_MS, this::newest, onFailed);
+    notes.every(PERIOD, config.network().activity(), this::newest, onFailed);
   }
 
   /** Writes the current notes, which are durable when this returns. */
@@ -144,6 +145,7 @@ final class NoteKeeper {
    */
   void voted(GroupSpec spec) {
     notedTerms.remove(spec.number());
+    config.network().activity().note();
     notes.soon();
   }
 }

@@ -1,5 +1,7 @@
 package io.ottla.replication;
 
+import io.ottla.loop.Activity;
+import io.ottla.loop.Chores;
 import io.ottla.replication.ReplicaJudge.Judgement;
 import io.ottla.replication.group.Checkpoint;
 import io.ottla.replication.group.CheckpointStore;
@@ -19,7 +21,6 @@ import io.ottla.replication.network.LeadershipTransfer;
 import io.ottla.replication.network.RaftBrokerConfig;
 import io.ottla.replication.network.Succession;
 import io.ottla.replication.network.VoteGuard;
-import io.ottla.replication.rebuild.Chores;
 import io.ottla.replication.rebuild.ReplicaRebuild;
 import io.ottla.replication.rebuild.ReplicaRebuilds;
 import io.ottla.replication.rebuild.ReplicaRebuilds.Unhosted;
@@ -37,6 +38,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
@@ -59,7 +61,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class RaftBroker implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RaftBroker.class);
-  private static final long CHORES_EVERY_MS = 100;
+  private static final Duration CHORES_EVERY = Duration.ofMillis(100);
 
   private final RaftBrokerConfig config;
   private final IntFunction<ReplicatedState> stateOfGroup;
@@ -86,7 +88,7 @@ public final class RaftBroker implements AutoCloseable {
     this.keeper = new NoteKeeper(config, notes, hosted.values());
     this.stateOfGroup = stateOfGroup;
     this.onFailed = onFailed;
-    this.chores = new Chores(config.brokerId(), e -> fail("checkpoint failed", e));
+    this.chores = new Chores("ottla-chores-" + config.brokerId());
     this.rebuilds = new ReplicaRebuilds(config, new OwnerOfRebuilds());
     this.link = new LocalLink(this, config, hosted, rebuilds, keeper);
   }
@@ -144,8 +146,11 @@ public final class RaftBroker implements AutoCloseable {
     LeaderBalancer balancer = new LeaderBalancer(config.network(), transfer);
     watch = new StallWatch(config, hosted.values(), chores, rebuilds, transfer, this::fail);
     watch.start();
+    Activity activity = config.network().activity();
+    Consumer<Throwable> failed = e -> fail("checkpoint failed", e);
     chores.every(
-        CHORES_EVERY_MS,
+        CHORES_EVERY,
+        activity,
         () -> {
           for (HostedReplica each : hosted.values()) {
             if (each.replica().isLost()) {
@@ -154,10 +159,13 @@ public final class RaftBroker implements AutoCloseable {
               each.checkpoints().takeIfDue();
             }
           }
-        });
+        },
+        failed);
     chores.every(
-        config.settings().balanceEvery().toMillis(),
-        () -> hosted.values().forEach(each -> balancer.balance(each.replica())));
+        config.settings().balanceEvery(),
+        activity,
+        () -> hosted.values().forEach(each -> balancer.balance(each.replica())),
+        failed);
   }
 
   /** Starts a replica, or starts its rebuild if its files have lost something. */
@@ -308,6 +316,7 @@ public final class RaftBroker implements AutoCloseable {
    * group is being rebuilt already.
    */
   void rebuild(int group) {
+    config.network().activity().note();
     rebuilds.start(group);
   }
 

@@ -1,8 +1,9 @@
 package io.ottla.replication;
 
+import io.ottla.loop.Activity;
+import io.ottla.loop.Uninterrupted;
 import io.ottla.replication.group.ReplicaFiles;
 import io.ottla.replication.journal.JournalNames;
-import io.ottla.replication.journal.Uninterrupted;
 import io.ottla.replication.network.LeadershipTransfer;
 import io.ottla.replication.network.LinkRpc;
 import io.ottla.replication.network.LinkRpcType;
@@ -11,6 +12,7 @@ import io.ottla.replication.network.RaftSettings;
 import io.ottla.replication.replica.DivisionClose;
 import io.ottla.replication.replica.GroupReplica;
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,6 +30,7 @@ import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.util.JvmPauseMonitor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -80,7 +83,24 @@ final class ReplicaServer implements AutoCloseable {
             .build();
     RaftSettings.setStorage(properties, raft);
     server.start();
+    if (config.network().activity() != Activity.CONSTANT) {
+      stopPauseMonitor(server);
+    }
     return new ReplicaServer(config, server, starting);
+  }
+
+  /**
+   * Stops the thread with which Ratis deposes its leaders after a pause of the process. In one
+   * process, all members pause together, so nobody else was elected. Ratis has no setting for this.
+   */
+  private static void stopPauseMonitor(RaftServer server) {
+    try {
+      Field monitor = server.getClass().getDeclaredField("pauseMonitor");
+      monitor.setAccessible(true);
+      ((JvmPauseMonitor) monitor.get(server)).stop();
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("this version of Ratis has no pauseMonitor to stop", e);
+    }
   }
 
   LeadershipTransfer transfer() {

@@ -1,12 +1,12 @@
 package io.ottla.replication;
 
+import io.ottla.loop.Chores;
 import io.ottla.replication.Watchdog.WatchedWork;
 import io.ottla.replication.group.LostElectionException;
 import io.ottla.replication.network.ClusterNetwork;
 import io.ottla.replication.network.ElectionTimes;
 import io.ottla.replication.network.LeadershipTransfer;
 import io.ottla.replication.network.RaftBrokerConfig;
-import io.ottla.replication.rebuild.Chores;
 import io.ottla.replication.rebuild.ReplicaRebuilds;
 import io.ottla.replication.replica.GroupReplica;
 import java.util.ArrayList;
@@ -83,7 +83,8 @@ public final class StallWatch implements AutoCloseable {
     this.watchdog =
         new Watchdog(
             config.brokerId(),
-            config.settings().stalledAfter().toNanos(),
+            config.settings().stalledAfter(),
+            network.activity(),
             this::works,
             this::probe);
   }

@@ -1,5 +1,8 @@
 package io.ottla.replication;
 
+import io.ottla.loop.Activity;
+import io.ottla.loop.RecurringTask;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -7,9 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -37,15 +38,14 @@ final class Watchdog implements AutoCloseable {
   static final int LOOKS = 20;
 
   private final int brokerId;
-  private final long everyNanos;
   private final Supplier<List<WatchedWork>> works;
   private final Runnable probe;
-  private final Thread looking;
-  private final Thread probing;
+  private final Activity activity;
+  private final RecurringTask looking;
+  private final RecurringTask probing;
   private final Map<Object, Standstill> seen = new HashMap<>();
   private final AtomicLong probesBegun = new AtomicLong();
   private volatile boolean probeUnderWay;
-  private volatile boolean ended;
 
   /**
    * A work that must advance. Immutable.
@@ -69,39 +69,30 @@ final class Watchdog implements AutoCloseable {
   private record Standstill(long step, int looks, boolean stalled) {}
 
   /**
-   * @param boundNanos the time after which a work has stalled
+   * @param bound the time after which a work has stalled
+   * @param activity kept from becoming idle while a work stays at one step
    * @param works returns the works to look at now; must not block
    * @param probe asks the journals, which may block; runs on a thread of its own
    */
-  Watchdog(int brokerId, long boundNanos, Supplier<List<WatchedWork>> works, Runnable probe) {
+  Watchdog(
+      int brokerId,
+      Duration bound,
+      Activity activity,
+      Supplier<List<WatchedWork>> works,
+      Runnable probe) {
     this.brokerId = brokerId;
-    this.everyNanos = Math.max(TimeUnit.MILLISECONDS.toNanos(1), boundNanos / LOOKS);
+    this.activity = activity;
+    Duration pause = bound.dividedBy(LOOKS);
     this.works = works;
     this.probe = probe;
-    this.looking = thread("ottla-watchdog-", this::look);
-    this.probing = thread("ottla-watchdog-probe-", this::probe);
-  }
-
-  private Thread thread(String name, Runnable round) {
-    return Thread.ofPlatform()
-        .daemon()
-        .name(name + brokerId)
-        .unstarted(
-            () -> {
-              while (!ended) {
-                LockSupport.parkNanos(this, everyNanos);
-                try {
-                  round.run();
-                } catch (Throwable e) { // the watchdog must outlive what it watches
-                  LOG.warn("watchdog failed, goes on: broker={}", brokerId, e);
-                }
-              }
-            });
+    this.looking = new RecurringTask("ottla-watchdog-" + brokerId, pause, activity, this::look);
+    this.probing =
+        new RecurringTask("ottla-watchdog-probe-" + brokerId, pause, activity, this::probe);
   }
 
   void start() {
-    looking.start();
-    probing.start();
+    looking.start(Thread.ofPlatform().daemon());
+    probing.start(Thread.ofPlatform().daemon());
   }
 
   private void probe() {
@@ -138,6 +129,7 @@ final class Watchdog implements AutoCloseable {
         }
         continue;
       }
+      activity.note();
       int looks = before.looks() + 1;
       boolean stalled = looks >= work.patienceLooks();
       seen.put(work.key(), new Standstill(before.step(), looks, stalled));
@@ -161,8 +153,7 @@ final class Watchdog implements AutoCloseable {
   /** Ends the watch. Does not wait for a probe that has stalled. */
   @Override
   public void close() {
-    ended = true;
-    LockSupport.unpark(looking);
-    LockSupport.unpark(probing);
+    looking.close();
+    probing.close();
   }
 }

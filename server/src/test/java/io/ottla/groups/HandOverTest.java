@@ -68,6 +68,19 @@ class HandOverTest {
   }
 
   @Test
+  void aTickIsDueWhenTheFirstSessionEnds() {
+    world.poll(polling("g", "1", "liked"), 3);
+    world.nowMs += 40_000;
+    world.poll(polling("g", "2", "liked"), 0);
+    world.granted(world.tick());
+
+    world.nowMs = world.coordinator.dueMs();
+    assertThat(world.decided(world.tick()).records()).isEmpty();
+    world.nowMs++;
+    assertThat(world.decided(world.tick()).records()).isNotEmpty();
+  }
+
+  @Test
   void aSilentMembersPartitionsGoToTheOthersAndItCannotCommitThemAnyMore() {
     Delivered before = world.poll(manual(polling("g", "1", "liked")), 3);
     world.nowMs += 40_000;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.disk.Disk;
 import io.ottla.disk.SystemDisk;
+import io.ottla.loop.Activity;
 import io.ottla.replication.group.GroupSpec;
 import io.ottla.replication.group.ReplicationGroup;
 import io.ottla.replication.group.ReplicationGroup.Leadership;
@@ -63,7 +64,7 @@ public final class TestCluster implements AutoCloseable {
     for (int group = 1; group <= dataGroups; group++) {
       specs.add(new GroupSpec(group, UUID.randomUUID(), all, (group - 1) % brokerCount + 1));
     }
-    network = new ClusterNetwork(UUID.randomUUID(), specs);
+    network = new ClusterNetwork(UUID.randomUUID(), specs, new Activity());
   }
 
   /** As for tests, but a checkpoint is taken when it is asked for. */

@@ -2,6 +2,7 @@ package io.ottla.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.loop.Activity;
 import io.ottla.replication.Watchdog.WatchedWork;
 import io.ottla.replication.group.ReplicationGroup;
 import io.ottla.replication.group.ReplicationSettings;
@@ -25,7 +26,7 @@ class WatchdogTest {
 
   private Watchdog watchdog() {
     WatchedWork work = new WatchedWork("key", "work", () -> step, Watchdog.LOOKS, told::add);
-    return new Watchdog(1, TimeUnit.HOURS.toNanos(1), () -> List.of(work), () -> {});
+    return new Watchdog(1, Duration.ofHours(1), Activity.CONSTANT, () -> List.of(work), () -> {});
   }
 
   private static void look(Watchdog watchdog, int times) {

@@ -131,7 +131,17 @@ public final class CoordinatorRunner {
    * one. Leadership moves within a second or two, and nothing is decided in the meantime.
    */
   public <T> Answer<GrantedValue<T>> decide(Function<DecisionContext, Decision<T>> decide) {
+    directory.activity().note();
     return LeaderWait.in(cluster, () -> decideNow(decide));
+  }
+
+  /** Returns the time until a session ends or a sweep is due; zero if that is now, or unknown. */
+  Duration untilDue() {
+    synchronized (lock) {
+      long nowMs = clock.millis();
+      long dueMs = coordination == null ? nowMs : coordination.coordinators.dueMs(nowMs);
+      return Duration.ofMillis(Math.max(dueMs, nowMs) - nowMs);
+    }
   }
 
   /** Decides like {@link #decide}, but does not wait for a leader. */
@@ -142,11 +152,13 @@ public final class CoordinatorRunner {
   /** Decides without waiting for a leader, and only if {@code expected} still coordinates. */
   public <T> Answer<T> decide(
       Coordination expected, Function<DecisionContext, Decision<T>> decide) {
+    directory.activity().note();
     return decide(Optional.of(expected), decide).then(granted -> Answer.ok(granted.value()));
   }
 
   /** Reads the coordinator's state; empty if {@code expected} no longer coordinates. */
   public <T> Optional<T> look(Coordination expected, Function<GroupCoordinator, T> look) {
+    directory.activity().note();
     synchronized (lock) {
       return isCurrent(expected)
           ? Optional.of(look.apply(expected.coordinators.own()))

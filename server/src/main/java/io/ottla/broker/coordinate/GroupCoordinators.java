@@ -14,6 +14,8 @@ import io.ottla.broker.time.GuardedClock;
 import io.ottla.groups.GroupReply.Forgotten;
 import io.ottla.groups.GroupReply.MemberName;
 import io.ottla.groups.GroupRequest;
+import io.ottla.loop.Activity;
+import io.ottla.loop.Loop;
 import io.ottla.loop.RecurringTask;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -35,13 +37,14 @@ import org.slf4j.LoggerFactory;
 public final class GroupCoordinators implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(GroupCoordinators.class);
   private static final Duration TICK = Duration.ofMillis(250);
-  private static final int TICKS_PER_LOOK_FOR_STRAYS = 2_400;
+  private static final Duration LOOK_FOR_STRAYS = Duration.ofMinutes(10);
 
   private final TopicDirectory directory;
   private final Function<ServingCluster, GuardedClock> clocks;
   private final Map<RunnerKey, CoordinatorRunner> runners = new ConcurrentHashMap<>();
-  private final RecurringTask timer = new RecurringTask("group-sessions", TICK, this::turn);
-  private long ticks; // used only by the loop's thread
+  private final RecurringTask strays =
+      new RecurringTask("stray-consumers", LOOK_FOR_STRAYS, this::forgetStrays);
+  private volatile boolean closed;
 
   private record RunnerKey(UUID clusterId, int dataGroup) {}
 
@@ -64,7 +67,8 @@ public final class GroupCoordinators implements AutoCloseable {
   static GroupCoordinators start(
       TopicDirectory directory, Function<ServingCluster, GuardedClock> clocks) {
     GroupCoordinators coordinators = new GroupCoordinators(directory, clocks);
-    coordinators.timer.start(Thread.ofVirtual());
+    Loop.on(Thread.ofVirtual(), "group-sessions", coordinators::turn).start();
+    coordinators.strays.start(Thread.ofVirtual());
     return coordinators;
   }
 
@@ -87,12 +91,24 @@ public final class GroupCoordinators implements AutoCloseable {
         _ -> new CoordinatorRunner(directory, cluster, dataGroup, clocks.apply(cluster)));
   }
 
-  private void turn() {
-    tick();
-    ticks++;
-    if (ticks % TICKS_PER_LOOK_FOR_STRAYS == 0) {
-      Thread.ofVirtual().name("stray-consumers").start(this::forgetStrays);
+  /** Ticks after a pause. While the deployment is idle, it ticks only when something is due. */
+  private boolean turn() throws InterruptedException {
+    Thread.sleep(TICK);
+    Activity activity = directory.activity();
+    while (!closed && activity.isIdle() && untilDue().isPositive()) {
+      activity.sleepWhileIdle(untilDue());
     }
+    if (!closed) {
+      tick();
+    }
+    return !closed;
+  }
+
+  private Duration untilDue() {
+    return runners.values().stream()
+        .map(CoordinatorRunner::untilDue)
+        .min(Duration::compareTo)
+        .orElse(Activity.LONGEST_SLEEP);
   }
 
   /** Starts a timer step in every coordinator whose data group has a leader. */
@@ -187,7 +203,9 @@ public final class GroupCoordinators implements AutoCloseable {
 
   @Override
   public void close() {
-    timer.close();
+    closed = true;
+    strays.close();
+    directory.activity().note();
     runners.values().forEach(CoordinatorRunner::close);
   }
 }

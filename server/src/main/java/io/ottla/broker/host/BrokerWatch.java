@@ -2,7 +2,7 @@ package io.ottla.broker.host;
 
 import io.ottla.broker.space.Ballast;
 import io.ottla.broker.space.SpaceWatch;
-import io.ottla.disk.Disk;
+import io.ottla.loop.Activity;
 import io.ottla.loop.RecurringTask;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,6 +32,7 @@ final class BrokerWatch implements AutoCloseable {
   private final BrokerRevival revival;
   private final Executor lifeCycle;
   private final Runnable onChange;
+  private final Activity activity;
   private final RecurringTask task;
 
   /** True while a step is queued in the life cycle; one queued step is enough. */
@@ -45,19 +46,21 @@ final class BrokerWatch implements AutoCloseable {
    */
   BrokerWatch(
       String cluster,
-      Disk disk,
+      Cluster.ClusterContext context,
       SpaceWatch space,
       List<Broker> brokers,
       BrokerRevival revival,
       Executor lifeCycle,
       Runnable onChange) {
     this.space = space;
+    this.activity = context.activity();
     this.brokers = brokers;
-    this.ballasts = brokers.stream().map(broker -> new Ballast(disk, broker.directory())).toList();
+    this.ballasts =
+        brokers.stream().map(broker -> new Ballast(context.disk(), broker.directory())).toList();
     this.revival = revival;
     this.lifeCycle = lifeCycle;
     this.onChange = onChange;
-    this.task = new RecurringTask("broker-watch-" + cluster, PAUSE, this::look);
+    this.task = new RecurringTask("broker-watch-" + cluster, PAUSE, activity, this::look);
   }
 
   void start() {
@@ -72,6 +75,7 @@ final class BrokerWatch implements AutoCloseable {
       ballasts.get(i).tend(space.of(broker.id()), runs);
     }
     if (isSomethingDue() && queued.compareAndSet(false, true)) {
+      activity.note();
       try {
         lifeCycle.execute(this::tend);
       } catch (RejectedExecutionException e) {

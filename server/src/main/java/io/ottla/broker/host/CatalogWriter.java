@@ -1,15 +1,16 @@
 package io.ottla.broker.host;
 
-import io.ottla.broker.upkeep.Nudge;
 import io.ottla.catalog.CatalogSnapshot;
+import io.ottla.loop.Activity;
 import io.ottla.loop.Loop;
+import io.ottla.loop.Nudge;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
  * Writes the SQL view of a cluster into the catalog of each running broker, with a short delay. It
  * has a thread of its own, which sleeps until something has changed and writes at most once per
- * interval. It also writes about once a second without a change, so that a catalog that another
+ * interval. It also writes from time to time without a change, so that a catalog that another
  * program had locked catches up.
  */
 final class CatalogWriter implements AutoCloseable {
@@ -17,10 +18,11 @@ final class CatalogWriter implements AutoCloseable {
 
   private final Cluster cluster;
   private final Duration interval;
-  private final Nudge nudge = new Nudge();
+  private final Nudge nudge;
   private volatile boolean closed;
 
-  CatalogWriter(Cluster cluster, Duration interval) {
+  CatalogWriter(Cluster cluster, Duration interval, Activity activity) {
+    this.nudge = new Nudge(activity);
     this.cluster = cluster;
     this.interval = interval;
   }

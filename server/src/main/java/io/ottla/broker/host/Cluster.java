@@ -29,6 +29,7 @@ import io.ottla.disk.Descriptors;
 import io.ottla.disk.Disk;
 import io.ottla.groups.decision.GroupRoom;
 import io.ottla.log.segment.OpenFiles;
+import io.ottla.loop.Activity;
 import io.ottla.metadata.BrokerIdentity;
 import io.ottla.metadata.ClusterIdentity;
 import io.ottla.metadata.ClusterMetadata;
@@ -91,6 +92,7 @@ public final class Cluster implements ServingCluster {
       ClientMemory clientMemory,
       DiskReserve reserve,
       ServerAddress address,
+      Activity activity,
       Optional<Nodes> nodes) {}
 
   private Cluster(
@@ -106,19 +108,7 @@ public final class Cluster implements ServingCluster {
     this.context = context;
     this.clock = context.clock();
     this.network = network;
-    this.upkeep =
-        new Upkeep(
-            this,
-            clock.clock(),
-            new Upkeep.UpkeepPace(
-                settings.retentionInterval(),
-                settings.compactionInterval(),
-                settings.tombstoneRetention(),
-                scrubPace),
-            new Upkeep.Producers(
-                context.clientMemory().producerMemory(), context.clientMemory()::hasManyProducers),
-            holds,
-            this::stores);
+    this.upkeep = newUpkeep(scrubPace);
     boolean isSpread = context.nodes().isPresent();
     this.metadata =
         new MetadataGroup(network.group(0), ClusterView.empty(), isSpread, view -> changed());
@@ -140,14 +130,14 @@ public final class Cluster implements ServingCluster {
     this.brokerWatch =
         new BrokerWatch(
             identity.name(),
-            context.disk(),
+            context,
             space,
             here,
             new BrokerRevival(
                 here, this::isSound, network.groups(), space, Descriptors::free, System::nanoTime),
             lifeCycle,
             this::changed);
-    this.catalogWriter = new CatalogWriter(this, settings.catalogInterval());
+    this.catalogWriter = new CatalogWriter(this, settings.catalogInterval(), context.activity());
     this.dataGroups = dataGroups(accumulators);
   }
 
@@ -160,7 +150,8 @@ public final class Cluster implements ServingCluster {
   static Cluster open(
       ClusterIdentity identity, ClusterContext context, ScrubPace scrubPace, BrokerHomes homes) {
     ClusterNetwork network =
-        new ClusterNetwork(identity.clusterId(), ClusterLayout.groups(identity));
+        new ClusterNetwork(
+            identity.clusterId(), ClusterLayout.groups(identity), context.activity());
     List<Accumulator> accumulators = new ArrayList<>();
     for (GroupSpec group : dataGroups(network)) {
       accumulators.add(
@@ -171,6 +162,22 @@ public final class Cluster implements ServingCluster {
       network.group(group.number()).onLeadershipChange(cluster::changed);
     }
     return cluster;
+  }
+
+  private Upkeep newUpkeep(ScrubPace scrubPace) {
+    return new Upkeep(
+        this,
+        clock.clock(),
+        new Upkeep.UpkeepPace(
+            settings.retentionInterval(),
+            settings.compactionInterval(),
+            settings.tombstoneRetention(),
+            scrubPace),
+        new Upkeep.Producers(
+            context.clientMemory().producerMemory(), context.clientMemory()::hasManyProducers),
+        holds,
+        context.activity(),
+        this::stores);
   }
 
   /** Returns all groups but the metadata group, which is the first one. */
@@ -247,6 +254,7 @@ public final class Cluster implements ServingCluster {
   }
 
   void changed() {
+    context.activity().note();
     upkeep.reconciler().nudge();
     catalogWriter.nudge();
     waiters.wakeAll();

@@ -19,6 +19,7 @@ import io.ottla.broker.port.KafkaPorts;
 import io.ottla.broker.upkeep.Reconciler;
 import io.ottla.broker.upkeep.ScrubPace;
 import io.ottla.disk.Disk;
+import io.ottla.loop.Activity;
 import io.ottla.metadata.BrokerIdentity;
 import io.ottla.metadata.ClusterIdentity;
 import java.io.IOException;
@@ -64,6 +65,7 @@ final class ClusterFormation {
   private final Deployment.Config config;
   private final ClientMemory clientMemory;
   private final ScrubPace scrubPace;
+  private final Activity activity;
   private final Optional<Nodes> nodes;
 
   private ClusterFormation(
@@ -76,6 +78,7 @@ final class ClusterFormation {
     this.disk = config.disk();
     this.clock = nodes.map(Nodes::clock).orElse(config.clock());
     this.config = config;
+    this.activity = nodes.isPresent() ? Activity.CONSTANT : new Activity();
     this.scrubPace = new ScrubPace(config.settings().scrubBytesPerSecond());
     this.clientMemory = new ClientMemory(config.settings().memory());
     this.directories = directories;
@@ -93,6 +96,11 @@ final class ClusterFormation {
     DeploymentFiles deployment =
         DeploymentFiles.open(config.disk(), directories.dataDirectories(), files);
     return new ClusterFormation(config, directories, files, deployment, nodes);
+  }
+
+  /** The activity that all clusters share. */
+  Activity activity() {
+    return activity;
   }
 
   /** Returns the memory that clients make all clusters use. */
@@ -259,6 +267,7 @@ final class ClusterFormation {
             clientMemory,
             config.reserve(),
             config.address(),
+            activity,
             nodes),
         scrubPace,
         base.homes());

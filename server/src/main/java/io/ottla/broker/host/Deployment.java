@@ -19,6 +19,7 @@ import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.broker.space.DiskReserve;
 import io.ottla.disk.Disk;
+import io.ottla.loop.Activity;
 import io.ottla.metadata.Topic;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -190,6 +191,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
     if (cluster.homes().kafkaPort() != kafkaPort) {
       cluster.homes().listenOn(kafkaPort);
       cluster.places().ports().choose(kafkaPort);
+      activity().note();
     }
   }
 
@@ -236,6 +238,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
     List<Cluster> more = new ArrayList<>(clusters);
     more.add(cluster);
     clusters = sorted(more);
+    activity().note();
   }
 
   /** Runs a step while no cluster is created or deleted otherwise. */
@@ -361,6 +364,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
   void deleteShown(Cluster cluster) throws IOException {
     List<Cluster> before = clusters;
     clusters = before.stream().filter(other -> other != cluster).toList();
+    activity().note();
     try {
       formation.delete(cluster);
     } catch (IOException e) {
@@ -456,6 +460,11 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
   @Override
   public List<ServingCluster> clusters() {
     return List.copyOf(clusters);
+  }
+
+  @Override
+  public Activity activity() {
+    return formation.activity();
   }
 
   /** Ends every long poll that waits for events, since no more events are appended. */

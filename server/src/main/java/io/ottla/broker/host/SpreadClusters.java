@@ -12,8 +12,9 @@ import io.ottla.broker.node.Nodes;
 import io.ottla.broker.node.OwnBrokers;
 import io.ottla.broker.port.KafkaPorts;
 import io.ottla.broker.store.SegmentSource;
-import io.ottla.broker.upkeep.Nudge;
+import io.ottla.loop.Activity;
 import io.ottla.loop.Loop;
+import io.ottla.loop.Nudge;
 import io.ottla.metadata.ClusterIdentity;
 import java.io.IOException;
 import java.time.Duration;
@@ -42,7 +43,7 @@ final class SpreadClusters implements OwnBrokers, AutoCloseable {
   private final Nodes nodes;
   private final ClusterFormation formation;
   private final Deployment deployment;
-  private final Nudge nudge = new Nudge();
+  private final Nudge nudge = new Nudge(Activity.CONSTANT);
   private volatile boolean closed;
 
   /** The clusters whose directories are made, and whose broker does not take part yet. */

@@ -1,6 +1,7 @@
 package io.ottla.broker.serve;
 
 import io.ottla.broker.answer.Answer;
+import io.ottla.loop.Activity;
 import io.ottla.metadata.Topic;
 import java.util.List;
 import java.util.Optional;
@@ -31,6 +32,11 @@ public interface TopicDirectory {
 
   /** Returns all clusters, in the order of their numbers. */
   List<ServingCluster> clusters();
+
+  /** Notes each change of the clusters, so that timers which follow them can sleep otherwise. */
+  default Activity activity() {
+    return Activity.CONSTANT;
+  }
 
   /** The rights with which this directory is searched. */
   default Permit permit() {

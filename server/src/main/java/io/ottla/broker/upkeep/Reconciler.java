@@ -6,7 +6,9 @@ import io.ottla.broker.store.DataCommand;
 import io.ottla.broker.store.LedReplica;
 import io.ottla.broker.store.PartitionConfig;
 import io.ottla.broker.store.PartitionId;
+import io.ottla.loop.Activity;
 import io.ottla.loop.Loop;
+import io.ottla.loop.Nudge;
 import io.ottla.metadata.ClusterView;
 import io.ottla.metadata.MetadataCommand;
 import io.ottla.metadata.Topic;
@@ -26,8 +28,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Makes each data group hold exactly the partitions that the metadata wants. It compares the
  * leader's partitions with the view, and submits idempotent creates, alterations and drops until
- * they match. Each cluster has one thread for this. It runs a pass after each change, and at least
- * once a second.
+ * they match. Each cluster has one thread for this. It runs a pass after each change, and once a
+ * second while the deployment is active.
  *
  * <p>Always true: a partition is dropped only if its topic can never be visible again. The metadata
  * knows a topic before any group has its partitions, also one that is being restored, and its UUID
@@ -45,12 +47,13 @@ public final class Reconciler implements AutoCloseable {
 
   private final ServingCluster cluster;
   private final Loop loop;
-  private final Nudge nudge = new Nudge();
+  private final Nudge nudge;
   private final Object monitor = new Object();
   private boolean closed; // guarded by monitor
   private long passes; // guarded by monitor
 
-  Reconciler(ServingCluster cluster) {
+  Reconciler(ServingCluster cluster, Activity activity) {
+    this.nudge = new Nudge(activity);
     this.cluster = cluster;
     this.loop = Loop.on(Thread.ofVirtual(), "reconciler-" + cluster.name(), this::turn);
   }

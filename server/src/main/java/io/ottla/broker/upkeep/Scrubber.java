@@ -5,6 +5,7 @@ import io.ottla.broker.store.PartitionStore;
 import io.ottla.log.LogRepair;
 import io.ottla.log.LogRepair.ScrubPoint;
 import io.ottla.log.LogRepair.Scrubbed;
+import io.ottla.loop.Activity;
 import io.ottla.loop.RecurringTask;
 import java.io.IOException;
 import java.time.Duration;
@@ -43,6 +44,10 @@ public final class Scrubber implements AutoCloseable {
   private final BooleanSupplier busy;
   private final ScrubPace pace;
   private final RecurringTask task;
+
+  /** Idle between two rounds. */
+  private final Activity reading = new Activity(PAUSE.multipliedBy(4));
+
   private final Deque<PartitionReplica> toDo = new ArrayDeque<>();
   private Optional<ScrubPoint> next = Optional.empty();
   private long roundAtNanos = System.nanoTime() - ROUND_NANOS;
@@ -76,7 +81,7 @@ public final class Scrubber implements AutoCloseable {
     this.stores = stores;
     this.busy = busy;
     this.pace = pace;
-    this.task = new RecurringTask("scrubber-" + cluster, PAUSE, this::step);
+    this.task = new RecurringTask("scrubber-" + cluster, PAUSE, reading, this::step);
   }
 
   void start() {
@@ -92,6 +97,7 @@ public final class Scrubber implements AutoCloseable {
     retryKnown();
     if (busy.getAsBoolean() && passedOver < STEPS_UNDER_LOAD) {
       passedOver++;
+      reading.note();
       return;
     }
     passedOver = 0;
@@ -100,6 +106,9 @@ public final class Scrubber implements AutoCloseable {
       long bytes = scrub(toDo.peek(), available);
       pace.took(bytes);
       available -= bytes;
+    }
+    if (!toDo.isEmpty()) {
+      reading.note();
     }
   }
 

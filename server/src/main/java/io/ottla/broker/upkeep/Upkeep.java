@@ -5,6 +5,7 @@ import io.ottla.broker.serve.PartitionHolds;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.store.PartitionStore;
 import io.ottla.broker.time.GuardedClock;
+import io.ottla.loop.Activity;
 import io.ottla.loop.RecurringTask;
 import java.time.Duration;
 import java.util.Collection;
@@ -64,9 +65,10 @@ public final class Upkeep implements AutoCloseable {
       UpkeepPace pace,
       Producers producers,
       PartitionHolds holds,
+      Activity activity,
       Supplier<Collection<PartitionStore>> stores) {
     String name = cluster.name();
-    this.reconciler = new Reconciler(cluster);
+    this.reconciler = new Reconciler(cluster, activity);
     this.sweeper = new RetentionSweeper(cluster, clock, holds);
     this.retention =
         new RecurringTask("retention-" + name, pace.retentionInterval(), sweeper::sweep);
@@ -76,6 +78,7 @@ public final class Upkeep implements AutoCloseable {
         new RecurringTask(
             "producer-shortening-" + name,
             SHORTENING_PAUSE,
+            activity,
             new ProducerShortening(cluster, producers.windows(), clock)::sweep);
     this.compactor =
         new Compactor(cluster, clock, holds, pace.compactionInterval(), pace.tombstoneRetention());

@@ -303,6 +303,13 @@ public final class ClassicCoordinator {
     return new Decision<>(records, sequence, new Decision.Granted<>(new Acknowledged()));
   }
 
+  /** Returns the time of the next sweep, or now while there are members. */
+  public long dueMs(long nowMs) {
+    return inMemory.values().stream().allMatch(ClassicGroup::isUnused)
+        ? sweptAtMs + SWEEP_EVERY_MS
+        : nowMs;
+  }
+
   /** Returns the waiting members whose answers have changed since the last call. */
   public List<Ticket> takeWoken() {
     List<Ticket> taken = List.copyOf(woken);

@@ -119,7 +119,7 @@ public final class ServerCounts {
     return Optional.ofNullable(kafka).map(Supplier::get);
   }
 
-  int connections() {
+  public int connections() {
     return connections.get();
   }
 

@@ -317,7 +317,8 @@ public final class HttpServer {
                       port,
                       new HttpSelector(
                           dispatcher, slowClients, dispatcher.requests(), addresses, handshakes)),
-              config.onDeaf());
+              config.onDeaf(),
+              () -> dispatcher.counts().connections() > 0);
       return new HttpServer(
           listener, dispatcher, admission, handshakes, config.security(), slowClients);
     } catch (RuntimeException e) {

@@ -1,6 +1,8 @@
 package io.ottla.http.server;
 
 import io.helidon.webserver.WebServer;
+import io.ottla.loop.Activity;
+import io.ottla.loop.Chores;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;
@@ -8,9 +10,7 @@ import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,8 +20,9 @@ import org.slf4j.LoggerFactory;
  * example without a free file descriptor, Helidon's listener ends for good and tells nobody.
  * Thread-safe.
  *
- * <p>A thread of its own connects to the port every second. Only a refused connection shows that
- * nobody listens. A connection that gets no answer, or no descriptor, shows nothing.
+ * <p>A thread of its own connects to the port every second, and less often while the server has no
+ * clients. Only a refused connection shows that nobody listens. A connection that gets no answer,
+ * or no descriptor, shows nothing.
  */
 final class Listener implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Listener.class);
@@ -33,9 +34,8 @@ final class Listener implements AutoCloseable {
   private final int port;
   private final IntFunction<WebServer> serverAtPort;
   private final Runnable onDeaf;
-  private final ScheduledExecutorService watch =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().daemon().name("listener-watch").factory());
+  private final Chores watch = new Chores("listener-watch");
+  private final Activity needed = new Activity();
 
   /** The current web server. Only the watch replaces it. */
   private volatile WebServer server;
@@ -63,17 +63,22 @@ final class Listener implements AutoCloseable {
    * @throws UncheckedIOException if the port is taken
    */
   static Listener start(
-      String host, int port, IntFunction<WebServer> serverAtPort, Runnable onDeaf) {
+      String host,
+      int port,
+      IntFunction<WebServer> serverAtPort,
+      Runnable onDeaf,
+      BooleanSupplier hasClients) {
     WebServer first = serverAtPort.apply(port).start();
     if (!first.isRunning()) {
       throw new UncheckedIOException(
           new BindException("port " + port + " of " + host + " cannot be listened on"));
     }
     Listener listener = new Listener(host, first, serverAtPort, onDeaf);
-    long everyMillis = LOOK_EVERY.toMillis();
-    var _ =
-        listener.watch.scheduleWithFixedDelay(
-            listener::look, everyMillis, everyMillis, TimeUnit.MILLISECONDS);
+    listener.watch.every(
+        LOOK_EVERY,
+        listener.needed,
+        () -> listener.look(hasClients.getAsBoolean()),
+        e -> LOG.error("the listener is not watched any more: port={}", listener.port, e));
     return listener;
   }
 
@@ -82,7 +87,10 @@ final class Listener implements AutoCloseable {
     return port;
   }
 
-  private void look() {
+  private void look(boolean hasClients) {
+    if (hasClients) {
+      needed.note();
+    }
     try {
       if (!isRefused()) {
         deafSinceNanos = 0;
@@ -107,14 +115,16 @@ final class Listener implements AutoCloseable {
   }
 
   private void listenAgain() {
+    needed.note();
     long nowNanos = System.nanoTime();
     if (deafSinceNanos == 0) {
       LOG.error("the listener has ended by itself, listening again: port={}", port);
       deafSinceNanos = nowNanos;
     } else if (nowNanos - deafSinceNanos > PATIENCE.toNanos()) {
       LOG.error("the port cannot be listened on again: port={}", port);
-      watch.shutdown();
-      onDeaf.run();
+      closed = true;
+      Thread.ofPlatform().name("listener-deaf").start(onDeaf); // it may close this listener
+
       return;
     }
     WebServer next = serverAtPort.apply(port).start();
@@ -128,14 +138,7 @@ final class Listener implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    watch.shutdown();
-    try {
-      if (!watch.awaitTermination(LOOK_EVERY.toMillis() * 2, TimeUnit.MILLISECONDS)) {
-        LOG.warn("listener watch still works: port={}", port);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    watch.close();
     server.stop();
   }
 }

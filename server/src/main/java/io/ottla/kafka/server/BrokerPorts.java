@@ -5,7 +5,7 @@ import io.ottla.broker.serve.Entrances;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.kafka.request.Seat;
-import io.ottla.loop.Loop;
+import io.ottla.loop.RecurringTask;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,15 +15,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Opens a port for each running broker of this process, and closes the ports of the others. A loop
- * compares the open ports with the wanted ones ten times a second. A port that another program has
- * is tried again each second. Thread-safe.
+ * compares the open ports with the wanted ones ten times a second, unless the deployment is idle. A
+ * port that another program has is tried again every few seconds. Thread-safe.
  */
 public final class BrokerPorts implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(BrokerPorts.class);
@@ -32,7 +30,7 @@ public final class BrokerPorts implements AutoCloseable {
 
   private final TopicDirectory directory;
   private final PortOpener opener;
-  private final CountDownLatch closed = new CountDownLatch(1);
+  private final RecurringTask task;
 
   /** The open ports. Guarded by this object, as is everything below. */
   private final Map<BrokerKey, OpenPort> open = new HashMap<>();
@@ -67,26 +65,19 @@ public final class BrokerPorts implements AutoCloseable {
   private BrokerPorts(TopicDirectory directory, PortOpener opener) {
     this.directory = directory;
     this.opener = opener;
+    this.task = new RecurringTask("kafka-ports", PAUSE, directory.activity(), this::look);
   }
 
   /** Opens the ports of all clusters, and keeps them as they should be until it is closed. */
   public static BrokerPorts start(TopicDirectory directory, PortOpener opener) {
     BrokerPorts ports = new BrokerPorts(directory, opener);
     ports.look();
-    Loop.on(Thread.ofVirtual(), "kafka-ports", ports::turn).start();
+    ports.task.start(Thread.ofVirtual());
     return ports;
   }
 
-  private boolean turn() throws InterruptedException {
-    if (closed.await(PAUSE.toNanos(), TimeUnit.NANOSECONDS)) {
-      return false;
-    }
-    look();
-    return true;
-  }
-
   private synchronized void look() {
-    if (closed.getCount() == 0) {
+    if (task.isClosed()) {
       return;
     }
     Set<BrokerKey> wanted = new HashSet<>();
@@ -185,7 +176,7 @@ public final class BrokerPorts implements AutoCloseable {
   /** Closes all ports. */
   @Override
   public synchronized void close() {
-    closed.countDown();
+    task.close();
     List.copyOf(open.keySet()).forEach(this::close);
   }
 }

@@ -3,6 +3,7 @@ package io.ottla.kafka.server;
 import io.ottla.access.caller.Network;
 import io.ottla.access.caller.OwnerCounts;
 import io.ottla.kafka.wire.ClientTimes;
+import io.ottla.loop.Activity;
 import io.ottla.loop.RecurringTask;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -18,7 +19,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps the connections of a server within their limits. It closes those whose clients are silent,
  * send half a request, or do not take their answer. Thread-safe. A thread of its own looks four
- * times a second, and never waits for a client.
+ * times a second while there are connections, and never waits for a client.
  */
 final class ConnectionWatch implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionWatch.class);
@@ -45,7 +46,9 @@ final class ConnectionWatch implements AutoCloseable {
         }
       };
 
-  private final RecurringTask thread = new RecurringTask("kafka-clients", LOOK_EVERY, this::look);
+  private final Activity connected = new Activity();
+  private final RecurringTask thread =
+      new RecurringTask("kafka-clients", LOOK_EVERY, connected, this::look);
 
   /**
    * The limits of all connections.
@@ -84,6 +87,7 @@ final class ConnectionWatch implements AutoCloseable {
       return false;
     }
     watched.add(connection);
+    connected.note();
     return true;
   }
 
@@ -119,6 +123,9 @@ final class ConnectionWatch implements AutoCloseable {
   }
 
   private void look() {
+    if (!watched.isEmpty()) {
+      connected.note();
+    }
     for (KafkaConnection connection : watched) {
       if (isLate(connection)) {
         LOG.debug("connection closed, its client is late: {}", connection.wire().client());

@@ -1,18 +1,15 @@
 package io.ottla.replication.journal;
 
 import io.ottla.disk.Disk;
+import io.ottla.loop.Activity;
+import io.ottla.loop.Chores;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -32,7 +29,7 @@ public final class AckNotes implements AutoCloseable {
   private final int brokerId;
   private final NoteFile file;
   private final boolean whole;
-  private final ScheduledExecutorService thread;
+  private final Chores thread;
 
   /** The task that {@link #soon} runs. It does nothing before {@link #every}. */
   private volatile Runnable forced = () -> {};
@@ -53,10 +50,7 @@ public final class AckNotes implements AutoCloseable {
   private volatile Map<UUID, GroupNote> notes;
 
   private AckNotes(
-      int brokerId,
-      NoteFile file,
-      Optional<Map<UUID, GroupNote>> notes,
-      ScheduledExecutorService thread) {
+      int brokerId, NoteFile file, Optional<Map<UUID, GroupNote>> notes, Chores thread) {
     this.brokerId = brokerId;
     this.file = file;
     this.whole = notes.isPresent();
@@ -73,11 +67,7 @@ public final class AckNotes implements AutoCloseable {
   public static AckNotes open(Disk disk, Path broker, int brokerId) throws IOException {
     NoteFile.Opened opened = NoteFile.open(disk, broker);
     return new AckNotes(
-        brokerId,
-        opened.file(),
-        opened.notes(),
-        Executors.newSingleThreadScheduledExecutor(
-            Thread.ofPlatform().daemon().name("ottla-acked-" + brokerId).factory()));
+        brokerId, opened.file(), opened.notes(), new Chores("ottla-acked-" + brokerId));
   }
 
   /**
@@ -109,7 +99,7 @@ public final class AckNotes implements AutoCloseable {
    * changes.
    */
   public void change(UUID group, UnaryOperator<GroupNote> change) throws IOException {
-    call(
+    thread.call(
         () -> {
           Map<UUID, GroupNote> changed = new HashMap<>(notes);
           changed.put(group, change.apply(changed.getOrDefault(group, GroupNote.NOTHING)));
@@ -134,49 +124,34 @@ public final class AckNotes implements AutoCloseable {
    * @param newest makes the new notes
    * @param onFailed called at the first failure, which ends the periodic writes
    */
-  public void every(long periodMs, NoteChange newest, Consumer<Throwable> onFailed) {
-    long forceNanos = TimeUnit.MILLISECONDS.toNanos(periodMs * PERIODS_PER_FORCE);
-    forced = orTell(() -> write(newest.apply(notes)), onFailed);
-    Runnable periodic =
-        orTell(
-            () -> {
-              if (System.nanoTime() - forcedNanos >= forceNanos) {
-                write(newest.apply(notes));
-              } else {
-                writeUnforced(newest.apply(notes));
-              }
-            },
-            onFailed);
-    var _ = thread.scheduleWithFixedDelay(periodic, periodMs, periodMs, TimeUnit.MILLISECONDS);
-  }
-
-  private interface NoteWork {
-    void run() throws IOException;
-  }
-
-  private static Runnable orTell(NoteWork work, Consumer<Throwable> onFailed) {
-    return () -> {
-      try {
-        work.run();
-      } catch (Throwable e) {
-        onFailed.accept(e);
-        throw new IllegalStateException(e);
-      }
-    };
+  public void every(
+      Duration period, Activity activity, NoteChange newest, Consumer<Throwable> onFailed) {
+    long forceNanos = period.toNanos() * PERIODS_PER_FORCE;
+    forced = () -> thread.after(Duration.ZERO, () -> write(newest.apply(notes)), onFailed);
+    thread.every(
+        period,
+        activity,
+        () -> {
+          if (System.nanoTime() - forcedNanos >= forceNanos) {
+            write(newest.apply(notes));
+          } else {
+            writeUnforced(newest.apply(notes));
+          }
+          if (unforced) {
+            activity.note(); // no sleep before the force
+          }
+        },
+        onFailed);
   }
 
   /** Writes and forces changed notes soon, without waiting for the next period. Returns at once. */
   public void soon() {
-    try {
-      thread.execute(forced);
-    } catch (RejectedExecutionException e) {
-      // Closed: the broker has written its last notes.
-    }
+    forced.run();
   }
 
   /** Writes changed notes now. They are durable when this returns. */
   public void now(NoteChange newest) throws IOException {
-    call(
+    thread.call(
         () -> {
           write(newest.apply(notes));
           return null;
@@ -200,34 +175,10 @@ public final class AckNotes implements AutoCloseable {
     }
   }
 
-  /** Runs the work on the writing thread and waits for its end, even if interrupted. */
-  private void call(Callable<Void> work) throws IOException {
-    Future<Void> done;
-    try {
-      done = thread.submit(work);
-    } catch (RejectedExecutionException e) {
-      throw new IOException("broker is closed", e);
-    }
-    try {
-      Uninterrupted.await(done::get);
-    } catch (ExecutionException e) {
-      if (e.getCause() instanceof IOException failure) {
-        throw failure;
-      }
-      throw new IllegalStateException(e.getCause());
-    }
-  }
-
   /** Waits until all submitted writes are done. Nothing is written afterwards. */
   @Override
   public void close() throws IOException {
-    thread.shutdown();
-    Uninterrupted.await(
-        () -> {
-          while (!thread.awaitTermination(1, TimeUnit.DAYS)) {
-            // a write is never given up
-          }
-        });
+    thread.close();
     file.close();
   }
 }

@@ -1,5 +1,6 @@
 package io.ottla.replication.network;
 
+import io.ottla.loop.Activity;
 import io.ottla.replication.group.GroupSpec;
 import io.ottla.replication.group.ReplicaStatus;
 import io.ottla.replication.group.ReplicationGroup;
@@ -37,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClusterNetwork {
   private final UUID clusterId;
+  private final Activity activity;
   private final Map<Integer, GroupSpec> specs = new TreeMap<>();
   private final Map<Integer, LedGroup> groups = new TreeMap<>();
   private final ConcurrentMap<RaftPeerId, LinkRpc> rpcs = new ConcurrentHashMap<>();
@@ -47,14 +49,30 @@ public final class ClusterNetwork {
   /** Returns the broker that should lead all groups, or 0 if each may keep its leader. */
   private volatile @Nullable IntSupplier leaderOfAll;
 
+  /** Creates a network whose brokers never sleep. */
   public ClusterNetwork(UUID clusterId, List<GroupSpec> specs) {
+    this(clusterId, specs, Activity.CONSTANT);
+  }
+
+  /**
+   * Creates a network.
+   *
+   * @param activity must be {@link Activity#CONSTANT} if a broker is on another machine
+   */
+  public ClusterNetwork(UUID clusterId, List<GroupSpec> specs, Activity activity) {
+    this.activity = activity;
     this.clusterId = clusterId;
     for (GroupSpec spec : specs) {
       if (this.specs.put(spec.number(), spec) != null) {
         throw new IllegalArgumentException("two groups have the number " + spec.number());
       }
-      groups.put(spec.number(), new LedGroup(spec.number()));
+      groups.put(spec.number(), new LedGroup(spec.number(), activity));
     }
+  }
+
+  /** Notes entries, elections, and replicas that come or go. The brokers sleep while it is idle. */
+  public Activity activity() {
+    return activity;
   }
 
   public UUID clusterId() {

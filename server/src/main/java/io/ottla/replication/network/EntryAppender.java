@@ -45,6 +45,16 @@ abstract class EntryAppender implements LogAppender {
         usualTimeoutMs / 4 - follower.getLastHeartbeatSendTime().elapsedTimeMs());
   }
 
+  /**
+   * Returns the time until the next heartbeat of an idle cluster: a little less than a time-out.
+   * All appenders wake at the same moments, which costs less than one after the other. A late
+   * heartbeat does no harm in one process: see {@link ClusterNetwork#requireNoLeader}.
+   */
+  long untilIdleHeartbeatNanos() {
+    long periodNanos = TimeUnit.MILLISECONDS.toNanos(usualTimeoutMs) / 10 * 9;
+    return periodNanos - Math.floorMod(System.nanoTime(), periodNanos);
+  }
+
   @Override
   public @Nullable SnapshotInfo shouldInstallSnapshot() {
     return null;

@@ -2,11 +2,14 @@ package io.ottla.replication.network;
 
 import io.ottla.replication.replica.GroupReplica;
 import java.io.IOException;
+import java.lang.reflect.Field;
+import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /**
@@ -78,6 +81,27 @@ public final class LocalReplica implements ReplicaLink {
     }
   }
 
+  /**
+   * Lets a heartbeat go unsent that would tell the replica nothing new. Its election timer starts
+   * again, as after a heartbeat.
+   *
+   * @return false if the replica does not follow in this term at this commit index, and needs a
+   *     real heartbeat
+   */
+  boolean skipHeartbeat(long term, long commitIndex) {
+    RaftServer.Division division = replica.division();
+    boolean knowsAll =
+        isOpen()
+            && division.getInfo().isFollower()
+            && division.getInfo().getLeaderId() != null
+            && division.getInfo().getCurrentTerm() == term
+            && division.getRaftLog().getLastCommittedIndex() == commitIndex;
+    if (knowsAll) {
+      ElectionTimer.RATIS.restart(division);
+    }
+    return knowsAll;
+  }
+
   @Override
   public boolean isOpen() {
     return end.reaches(group, this);
@@ -91,5 +115,33 @@ public final class LocalReplica implements ReplicaLink {
   /** Called when the replica is about to be closed. */
   void close() {
     gate.close();
+  }
+
+  /** The private method with which Ratis restarts a follower's election timer, and its argument. */
+  private record ElectionTimer(Method update, Object cause) {
+    static final ElectionTimer RATIS = find();
+
+    private static ElectionTimer find() {
+      try {
+        String place = "org.apache.ratis.server.impl.";
+        Class<?> causes = Class.forName(place + "FollowerState$UpdateType");
+        Method update =
+            Class.forName(place + "RaftServerImpl").getDeclaredMethod("updateLastRpcTime", causes);
+        Field vote = causes.getField("REQUEST_VOTE"); // this cause changes nothing but the time
+        update.setAccessible(true);
+        vote.setAccessible(true);
+        return new ElectionTimer(update, vote.get(null));
+      } catch (ReflectiveOperationException e) {
+        throw new IllegalStateException("this version of Ratis has another election timer", e);
+      }
+    }
+
+    void restart(RaftServer.Division follower) {
+      try {
+        update.invoke(follower, cause);
+      } catch (ReflectiveOperationException e) {
+        throw new IllegalStateException("election timer not restarted", e);
+      }
+    }
   }
 }

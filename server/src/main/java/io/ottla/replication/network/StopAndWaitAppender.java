@@ -123,15 +123,35 @@ final class StopAndWaitAppender extends EntryAppender {
     while (isRunning()) {
       try {
         lookAfterWhatIsInFlight();
-        sendWhatIsDue();
-        leaderState.checkHealth(follower);
-        LockSupport.parkNanos(this, TimeUnit.MILLISECONDS.toNanos(waitMs()));
+        if (skipsHeartbeat()) {
+          follower.updateLastRpcResponseTime();
+          LockSupport.parkNanos(this, untilIdleHeartbeatNanos());
+        } else {
+          sendWhatIsDue();
+          leaderState.checkHealth(follower);
+          LockSupport.parkNanos(this, TimeUnit.MILLISECONDS.toNanos(waitMs()));
+        }
       } catch (Throwable e) {
         LOG.warn("appender failed, goes on: follower={}", follower.getName(), e);
         retryAtNanos = System.nanoTime() + RETRY_NANOS;
         failIfError(leader(), e);
       }
     }
+  }
+
+  /**
+   * Skips the heartbeat of an idle cluster, if the follower is in this process and has everything.
+   * This keeps both ends' timers from running out. It commits nothing, and proves no lead.
+   */
+  private boolean skipsHeartbeat() {
+    return own.network().activity().isIdle()
+        && !heartbeatWanted
+        && !hasAppendEntries()
+        && inFlight.get() == null
+        && own.isConnected()
+        && link instanceof LocalReplica local
+        && local.skipHeartbeat(
+            division.getInfo().getCurrentTerm(), getRaftLog().getLastCommittedIndex());
   }
 
   private GroupReplica leader() {

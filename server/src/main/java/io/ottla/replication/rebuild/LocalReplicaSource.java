@@ -2,6 +2,7 @@ package io.ottla.replication.rebuild;
 
 import io.ottla.disk.Disk.OpenMode;
 import io.ottla.disk.DiskFile;
+import io.ottla.loop.Chores;
 import io.ottla.replication.group.Checkpoint;
 import io.ottla.replication.group.ReplicatedState.PinnedFile;
 import io.ottla.replication.network.RaftBrokerConfig;

@@ -1,6 +1,6 @@
 package io.ottla.replication.rebuild;
 
-import io.ottla.replication.journal.Uninterrupted;
+import io.ottla.loop.Uninterrupted;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

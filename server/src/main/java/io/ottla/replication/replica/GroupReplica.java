@@ -163,6 +163,9 @@ public final class GroupReplica extends JournalledState {
   /** Takes entries or a heartbeat from a leader. Called by the transport. */
   public CompletableFuture<AppendEntriesReplyProto> append(AppendEntriesRequestProto request)
       throws IOException {
+    if (request.getEntriesCount() > 0) {
+      led.activity().note();
+    }
     // The division has the same method as the server, without a look-up.
     return ((RaftServerAsynchronousProtocol) division()).appendEntriesAsync(request);
   }
@@ -267,6 +270,7 @@ public final class GroupReplica extends JournalledState {
   }
 
   private void committed(long term, long index, @Nullable Object result) {
+    led.activity().note();
     if (!abandoned) {
       led.rounds().committed(term, index, result);
     }

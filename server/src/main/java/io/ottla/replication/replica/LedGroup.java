@@ -1,5 +1,6 @@
 package io.ottla.replication.replica;
 
+import io.ottla.loop.Activity;
 import io.ottla.replication.group.ReplicationGroup;
 import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import java.nio.ByteBuffer;
@@ -26,6 +27,7 @@ public final class LedGroup implements ReplicationGroup {
   private static final Logger LOG = LoggerFactory.getLogger(LedGroup.class);
 
   private final int number;
+  private final Activity activity;
   private final AtomicReference<@Nullable Leader> leader = new AtomicReference<>();
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private final PlacedRounds rounds = new PlacedRounds();
@@ -33,7 +35,8 @@ public final class LedGroup implements ReplicationGroup {
 
   private record Leader(GroupReplica replica, Leadership leadership) {}
 
-  public LedGroup(int number) {
+  public LedGroup(int number, Activity activity) {
+    this.activity = activity;
     this.number = number;
   }
 
@@ -60,6 +63,7 @@ public final class LedGroup implements ReplicationGroup {
           new RoundOutcome.NotAppended(
               "payload of " + payload.remaining() + " bytes is too large"));
     }
+    activity.note();
     return now.replica().submit(term, payload);
   }
 
@@ -115,6 +119,10 @@ public final class LedGroup implements ReplicationGroup {
     listeners.add(listener);
   }
 
+  Activity activity() {
+    return activity;
+  }
+
   /** The rounds that are in a journal and have no outcome yet. */
   PlacedRounds rounds() {
     return rounds;
@@ -123,6 +131,7 @@ public final class LedGroup implements ReplicationGroup {
   /** Adds a replica of this process, which can report what is committed. */
   void joined(GroupReplica replica) {
     replicas.add(replica);
+    activity.note();
   }
 
   /**
@@ -130,6 +139,7 @@ public final class LedGroup implements ReplicationGroup {
    * outcomes of the open rounds, so they are abandoned.
    */
   void left(GroupReplica replica, String reason) {
+    activity.note();
     if (replicas.remove(replica) && replicas.isEmpty()) {
       rounds.abandon(reason);
     }
@@ -164,6 +174,7 @@ public final class LedGroup implements ReplicationGroup {
    * locks.
    */
   private void tellListeners() {
+    activity.note();
     Thread.startVirtualThread(this::callListeners);
   }
 

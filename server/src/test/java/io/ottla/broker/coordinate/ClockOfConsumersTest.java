@@ -11,6 +11,8 @@ import io.ottla.broker.consumer.GroupDescription;
 import io.ottla.broker.host.TestDeployment;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.time.TimeSource;
+import io.ottla.groups.state.GroupView;
+import io.ottla.groups.state.Member;
 import io.ottla.groups.state.StartFrom;
 import io.ottla.metadata.MetadataCommand;
 import io.ottla.metadata.MetadataResult;
@@ -104,6 +106,35 @@ class ClockOfConsumersTest {
       await()
           .atMost(TIMEOUT)
           .until(() -> !value(groups.one(Optional.empty(), "g")).members().getFirst().active());
+    }
+  }
+
+  @Test
+  void aSessionEndsWhileTheDeploymentIsIdle() throws IOException {
+    try (var deployment = TestDeployment.open(time, data);
+        var coordinators = GroupCoordinators.start(deployment.deployment())) {
+      deployment.createCluster("c1", 1);
+      deployment.createTopic("t", 2);
+      var settings =
+          new ConsumerSettings(List.of("t"), new StartFrom.Earliest(), SESSION.toMillis(), false);
+      value(
+          new Consumers(deployment.deployment(), coordinators)
+              .create(new Consumers.NewConsumer(Optional.empty(), Optional.of("g"), settings)));
+      GroupView applied =
+          coordinators
+              .of(deployment.deployment().clusters().getFirst(), "g")
+              .groups()
+              .orElseThrow();
+      await().atMost(TIMEOUT).until(deployment.deployment().activity()::isIdle);
+
+      time.watchedMs.addAndGet(SESSION.toMillis());
+
+      await()
+          .atMost(TIMEOUT)
+          .until(
+              () ->
+                  applied.group("g").orElseThrow().members().values().stream()
+                      .noneMatch(Member::active));
     }
   }
 

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.disk.Disk;
 import io.ottla.disk.ForgetfulDisk;
 import io.ottla.disk.SystemDisk;
+import io.ottla.loop.Activity;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -142,7 +144,7 @@ class AckNotesTest {
   @Test
   void aNoteThatWasWrittenUnforcedIsForcedWhenNothingChangesAnyMore() throws Exception {
     try (AckNotes notes = AckNotes.open(disk, directory, 1)) {
-      notes.every(5, _ -> Map.of(GROUP, note(3, 7)), e -> {});
+      notes.every(Duration.ofMillis(5), Activity.CONSTANT, _ -> Map.of(GROUP, note(3, 7)), e -> {});
 
       Awaitility.await().until(() -> forcedIndex() == 7);
     }

@@ -1,4 +1,4 @@
-package io.ottla.replication.journal;
+package io.ottla.loop;
 
 /**
  * Waits for work that must end before anything else goes on, even if the thread is interrupted.

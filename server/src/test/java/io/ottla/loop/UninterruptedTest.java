@@ -1,4 +1,4 @@
-package io.ottla.replication.journal;
+package io.ottla.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

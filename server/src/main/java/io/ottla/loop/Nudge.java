@@ -1,4 +1,4 @@
-package io.ottla.broker.upkeep;
+package io.ottla.loop;
 
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
@@ -10,6 +10,11 @@ import java.util.concurrent.TimeUnit;
  */
 public final class Nudge {
   private final Semaphore permits = new Semaphore(0);
+  private final Activity activity;
+
+  public Nudge(Activity activity) {
+    this.activity = activity;
+  }
 
   /** Reports a change. Never blocks. */
   public void give() {
@@ -18,9 +23,13 @@ public final class Nudge {
     }
   }
 
-  /** Waits until there was a nudge since the last call, for at most {@code limit}. */
+  /**
+   * Waits until there was a nudge since the last call, for at most {@code limit}. While the
+   * activity is idle, the limit is its longest sleep.
+   */
   public void await(Duration limit) throws InterruptedException {
-    if (permits.tryAcquire(limit.toNanos(), TimeUnit.NANOSECONDS)) {
+    Duration longest = activity.isIdle() ? Activity.LONGEST_SLEEP : limit;
+    if (permits.tryAcquire(longest.toNanos(), TimeUnit.NANOSECONDS)) {
       permits.drainPermits();
     }
   }
