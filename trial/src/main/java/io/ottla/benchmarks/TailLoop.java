@@ -46,7 +46,7 @@ final class TailLoop {
   private final ArrayDeque<LoadConnection> idle = new ArrayDeque<>();
   private final List<LoadConnection> connections = new ArrayList<>();
   private final byte[] streamBuffer = new byte[READ_BUFFER_BYTES];
-  private final ByteBuffer answerBuffer = ByteBuffer.allocateDirect(READ_BUFFER_BYTES);
+  private final byte[] answerBuffer = new byte[READ_BUFFER_BYTES];
   private long fromNanos;
   private long untilNanos;
   private long nowNanos;

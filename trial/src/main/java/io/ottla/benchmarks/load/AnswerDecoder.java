@@ -2,19 +2,16 @@ package io.ottla.benchmarks.load;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.Locale;
-import java.util.Map;
-import java.util.TreeMap;
 
 /**
- * Removes the head and the framing from HTTP/1.1 answers whose bodies are streamed: chunked, or of
- * known length. One owner at a time.
+ * Removes the head and the framing from HTTP/1.1 answers, whose bodies are chunked, or of known
+ * length. One owner at a time.
  */
 public final class AnswerDecoder {
   private static final int MAX_HEAD_BYTES = 32_768;
 
   private final byte[] head = new byte[MAX_HEAD_BYTES];
-  private final Map<String, String> headers = new TreeMap<>();
+  private String headText = "";
   private int headBytes;
   private State state = State.HEAD;
   private boolean chunked;
@@ -39,7 +36,6 @@ public final class AnswerDecoder {
   void reset() {
     state = State.HEAD;
     headBytes = 0;
-    headers.clear();
   }
 
   /**
@@ -85,14 +81,7 @@ public final class AnswerDecoder {
       throw new IOException("not an HTTP/1.1 answer: " + text.lines().findFirst().orElse(""));
     }
     status = Integer.parseInt(text.substring(9, 12));
-    text.lines()
-        .skip(1)
-        .filter(line -> line.indexOf(':') > 0)
-        .forEach(
-            line ->
-                headers.put(
-                    line.substring(0, line.indexOf(':')).toLowerCase(Locale.ROOT),
-                    line.substring(line.indexOf(':') + 1).strip()));
+    headText = text;
     headBytes = 0;
     chunked = header("transfer-encoding").contains("chunked");
     if (chunked) {
@@ -135,8 +124,15 @@ public final class AnswerDecoder {
     return status;
   }
 
-  /** Returns a header by its name in lower case; empty if there is none. */
+  /** Returns a header of the latest answer; empty if there is none. */
   public String header(String name) {
-    return headers.getOrDefault(name, "");
+    for (int at = headText.indexOf('\n') + 1; at > 0; at = headText.indexOf('\n', at) + 1) {
+      int colon = at + name.length();
+      if (headText.startsWith(":", colon)
+          && headText.regionMatches(true, at, name, 0, name.length())) {
+        return headText.substring(colon + 1, headText.indexOf('\n', colon)).strip();
+      }
+    }
+    return "";
   }
 }

@@ -12,7 +12,7 @@ import java.nio.channels.SocketChannel;
 public final class LoadConnection {
   private final SocketChannel channel;
   private final SelectionKey key;
-  private final AnswerParser parser = new AnswerParser();
+  private final AnswerDecoder answer = new AnswerDecoder();
   private ByteBuffer request = ByteBuffer.allocate(0);
   private long sentNanos;
 
@@ -54,24 +54,25 @@ public final class LoadConnection {
   }
 
   /** Reads the available bytes and returns whether the answer is complete. */
-  public boolean read(ByteBuffer buffer) throws IOException {
+  public boolean read(byte[] buffer) throws IOException {
     while (true) {
-      buffer.clear();
-      int count = channel.read(buffer);
+      int count = channel.read(ByteBuffer.wrap(buffer));
       if (count < 0) {
         throw new IOException("the server closed a connection with a request in flight");
       }
       if (count == 0) {
         return false;
       }
-      if (parser.read(buffer.flip())) {
+      answer.feed(buffer, 0, count, (_, _, _) -> {});
+      if (answer.isComplete()) {
+        answer.reset();
         return true;
       }
     }
   }
 
   public int status() {
-    return parser.status();
+    return answer.status();
   }
 
   /** Returns the time at which the request in flight, or the last one, began to be sent. */

@@ -2,7 +2,6 @@ package io.ottla.benchmarks.load;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.time.Duration;
@@ -50,7 +49,7 @@ public final class LoadLoop {
   }
 
   private void drive(Selector selector, LoadResult result) throws IOException {
-    ByteBuffer buffer = ByteBuffer.allocateDirect(READ_BUFFER_BYTES);
+    byte[] buffer = new byte[READ_BUFFER_BYTES];
     int inFlight = scenario.connections();
     while (inFlight > 0) {
       if (selector.select(LoadResult.PATIENCE.toMillis()) == 0) {

@@ -2,7 +2,7 @@ package io.ottla.torture.run;
 
 import io.ottla.access.caller.RateLimits;
 import io.ottla.access.right.Rights;
-import io.ottla.access.right.Role;
+import io.ottla.access.right.Rights.Role;
 import io.ottla.access.token.TokenFile;
 import io.ottla.access.token.TokenRefusedException;
 import io.ottla.access.token.Tokens;

@@ -1,6 +1,6 @@
 package io.ottla.torture.seeded;
 
-import io.ottla.broker.poll.PollResult;
+import io.ottla.broker.poll.PollEvents.PollResult;
 import io.ottla.broker.store.Outcome;
 import io.ottla.groups.cursor.Cursor;
 import io.ottla.groups.state.GroupTable;
