@@ -1,7 +1,7 @@
 package io.ottla.groups;
 
 import io.ottla.groups.state.Member;
-import io.ottla.groups.state.Ownership;
+import io.ottla.groups.state.Member.Ownership;
 import io.ottla.groups.state.TopicPartition;
 import java.util.Optional;
 import java.util.Set;

@@ -3,7 +3,7 @@ package io.ottla.groups;
 import io.ottla.groups.cursor.Cursor;
 import io.ottla.groups.state.CommittedOffset;
 import io.ottla.groups.state.Member;
-import io.ottla.groups.state.Ownership;
+import io.ottla.groups.state.Member.Ownership;
 import io.ottla.groups.state.StartFrom;
 import io.ottla.groups.state.TopicPartition;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.ottla.groups;
 
 import io.ottla.groups.cursor.Cursor;
-import io.ottla.groups.state.Subscription;
+import io.ottla.groups.state.Member.Subscription;
 import io.ottla.groups.state.TopicPartition;
 import java.util.List;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package io.ottla.log;
 
 import io.ottla.disk.Disk;
-import io.ottla.log.segment.EpochStart;
+import io.ottla.log.segment.EpochHistory.EpochStart;
 import io.ottla.log.segment.SegmentNames;
 import io.ottla.log.segment.SegmentSummary;
 import java.io.DataInput;

@@ -2,7 +2,7 @@ package io.ottla.groups;
 
 import io.ottla.groups.state.Group;
 import io.ottla.groups.state.Member;
-import io.ottla.groups.state.Ownership;
+import io.ottla.groups.state.Member.Ownership;
 import java.lang.management.ManagementFactory;
 
 /**

@@ -3,7 +3,7 @@ package io.ottla.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.log.segment.EpochStart;
+import io.ottla.log.segment.EpochHistory.EpochStart;
 import io.ottla.log.segment.SegmentSummary;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

@@ -1,5 +1,6 @@
 package io.ottla.metadata;
 
+import io.ottla.metadata.ClusterIdentity.BrokerIdentity;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;

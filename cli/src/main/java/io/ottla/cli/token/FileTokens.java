@@ -3,7 +3,7 @@ package io.ottla.cli.token;
 import io.ottla.access.caller.RateLimits;
 import io.ottla.access.right.Grant;
 import io.ottla.access.right.Rights;
-import io.ottla.access.right.Role;
+import io.ottla.access.right.Rights.Role;
 import io.ottla.access.token.Secret;
 import io.ottla.access.token.Token;
 import io.ottla.access.token.TokenFile;

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -97,5 +98,35 @@ public record Rights(Optional<Role> role, List<Grant> grants) {
   public String toString() {
     return Stream.concat(role.stream().map(Role::text), grants.stream().map(Grant::toString))
         .collect(Collectors.joining(" "));
+  }
+
+  /** A set of rights on everything. A role has all rights of those that follow it. */
+  public enum Role {
+    /** All actions. */
+    ADMIN,
+    /** All actions but those on tokens. */
+    OPERATOR;
+
+    /**
+     * Returns the role of that name. Throws an {@link IllegalArgumentException} if there is none.
+     */
+    public static Role parse(String name) {
+      return Arrays.stream(values())
+          .filter(role -> role.text().equals(name))
+          .findAny()
+          .orElseThrow(
+              () ->
+                  new IllegalArgumentException(
+                      "a role is admin or operator, not \"" + name + "\""));
+    }
+
+    boolean allows(Action action) {
+      return this == ADMIN || action != Action.ADMINISTER;
+    }
+
+    /** The name of this role in files and messages. */
+    public String text() {
+      return name().toLowerCase(Locale.ROOT);
+    }
   }
 }

@@ -3,7 +3,7 @@ package io.ottla.access.token;
 import io.ottla.access.caller.RateLimits;
 import io.ottla.access.right.Grant;
 import io.ottla.access.right.Rights;
-import io.ottla.access.right.Role;
+import io.ottla.access.right.Rights.Role;
 import io.ottla.access.scram.ScramVerifier;
 import io.ottla.disk.Disk;
 import java.io.IOException;

@@ -7,6 +7,7 @@ import io.ottla.broker.store.Outcome;
 import io.ottla.broker.store.Outcome.Reason;
 import io.ottla.log.batch.RecordBatch;
 import io.ottla.loop.Loop;
+import io.ottla.metrics.Histogram;
 import io.ottla.replication.group.ReplicationGroup;
 import io.ottla.replication.group.ReplicationGroup.Leadership;
 import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
@@ -16,6 +17,8 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -368,6 +371,79 @@ public final class Accumulator implements AutoCloseable {
     RoundUnderWay round = underWay;
     if (round != null) {
       round.giveUpAfter(CLOSING_PATIENCE);
+    }
+  }
+
+  /**
+   * A round that was submitted and whose outcome is not known yet. One thread waits for the
+   * outcome; any other thread may end this wait.
+   *
+   * <p>The wait has no time-out of its own, since a timer would wake another thread in every round.
+   * A thread that learns of a reason to give up sets the timer.
+   */
+  static final class RoundUnderWay {
+
+    private final long term;
+    private final CompletableFuture<RoundOutcome> outcome;
+
+    /**
+     * Creates a round that was submitted.
+     *
+     * @param term the term of the leader that the round was submitted to
+     * @param outcome the outcome, which is never an exception; this future is not modified
+     */
+    RoundUnderWay(long term, CompletableFuture<RoundOutcome> outcome) {
+      this.term = term;
+      this.outcome = outcome.copy();
+    }
+
+    long term() {
+      return term;
+    }
+
+    /** Makes the outcome unknown if none arrives within this time. */
+    void giveUpAfter(Duration patience) {
+      var _ =
+          outcome.completeOnTimeout(
+              new RoundOutcome.Unknown("its leader never said what became of it"),
+              patience.toNanos(),
+              TimeUnit.NANOSECONDS);
+    }
+
+    /**
+     * Waits for the outcome. An interrupt does not end the wait, since the callers need an outcome.
+     */
+    RoundOutcome await() {
+      while (true) {
+        try {
+          return outcome.get();
+        } catch (InterruptedException e) {
+          LOG.warn("interrupted, and goes on");
+        } catch (ExecutionException e) {
+          throw new IllegalStateException("a submission never fails by exception", e);
+        }
+      }
+    }
+  }
+
+  /**
+   * The sizes and times of the rounds of one data group. One thread adds to them; any thread may
+   * read them.
+   *
+   * @param requests the number of shares and commands of each round
+   * @param bytes the size of each round's entry
+   * @param lingerNanos the time for which each round waited for more requests
+   * @param commitNanos the time from each round's submission to its outcome
+   */
+  public record RoundHistograms(
+      Histogram requests, Histogram bytes, Histogram lingerNanos, Histogram commitNanos) {
+    /** Creates empty histograms. */
+    RoundHistograms() {
+      this(
+          Histogram.growing(1, 4, 7),
+          Histogram.growing(256, 4, 8),
+          Histogram.ofNanos(),
+          Histogram.ofNanos());
     }
   }
 }

@@ -2,6 +2,7 @@ package io.ottla.broker.append;
 
 import io.ottla.log.batch.Header;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -21,4 +22,16 @@ public record Event(
     long timestampMs) {
   /** The timestamp of an event without a time of its own. */
   public static final long NO_TIMESTAMP = Long.MIN_VALUE;
+
+  /** Returns the total size of key, value and headers, in bytes. */
+  public long sizeBytes() {
+    long bytes = key == null ? 0 : key.remaining();
+    bytes += value == null ? 0 : value.remaining();
+    for (int i = 0; i < headers.size(); i++) {
+      Header header = headers.get(i);
+      bytes += header.name().getBytes(StandardCharsets.UTF_8).length;
+      bytes += header.value() == null ? 0 : header.value().length;
+    }
+    return bytes;
+  }
 }

@@ -2,7 +2,7 @@ package io.ottla.broker.consumer;
 
 import io.ottla.broker.coordinate.ConsumerLookup.FoundConsumer;
 import io.ottla.broker.poll.PollAnswers;
-import io.ottla.broker.poll.PollResult;
+import io.ottla.broker.poll.PollEvents.PollResult;
 import io.ottla.groups.GroupReply.Membership;
 import io.ottla.metadata.Consumer;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.ottla.broker.consumer;
 
+import io.ottla.groups.state.Member.Subscription;
 import io.ottla.groups.state.StartFrom;
-import io.ottla.groups.state.Subscription;
 import java.util.List;
 
 /**

@@ -13,7 +13,7 @@ import io.ottla.broker.coordinate.LeaderWait;
 import io.ottla.broker.offset.DescribeOffsets;
 import io.ottla.broker.offset.OffsetsResult.PartitionProgress;
 import io.ottla.broker.poll.PollAnswers;
-import io.ottla.broker.poll.PollResult;
+import io.ottla.broker.poll.PollEvents.PollResult;
 import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.serve.Permit;
 import io.ottla.broker.serve.ServingCluster;

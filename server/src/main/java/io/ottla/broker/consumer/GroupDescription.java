@@ -1,7 +1,7 @@
 package io.ottla.broker.consumer;
 
 import io.ottla.broker.offset.OffsetsResult.PartitionProgress;
-import io.ottla.broker.poll.PollResult;
+import io.ottla.broker.poll.PollEvents.PollResult;
 import java.util.List;
 import java.util.OptionalLong;
 

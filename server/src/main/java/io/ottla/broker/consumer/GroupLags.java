@@ -5,7 +5,7 @@ import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.store.PartitionReader;
 import io.ottla.broker.store.PartitionReader.Range;
 import io.ottla.groups.state.Group;
-import io.ottla.groups.state.GroupTopic;
+import io.ottla.groups.state.GroupHeader.GroupTopic;
 import io.ottla.groups.state.TopicPartition;
 import io.ottla.metadata.ClusterView;
 import io.ottla.metadata.Topic;

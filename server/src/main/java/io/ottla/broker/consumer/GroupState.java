@@ -2,7 +2,7 @@ package io.ottla.broker.consumer;
 
 import io.ottla.groups.state.Group;
 import io.ottla.groups.state.Member;
-import io.ottla.groups.state.Ownership;
+import io.ottla.groups.state.Member.Ownership;
 import io.ottla.groups.state.TopicPartition;
 import io.ottla.metadata.ClusterView;
 import io.ottla.metadata.Topic;

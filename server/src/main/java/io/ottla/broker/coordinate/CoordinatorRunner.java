@@ -5,6 +5,7 @@ import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.append.Share;
+import io.ottla.broker.coordinate.DecidedRound.DecidedRecords;
 import io.ottla.broker.coordinate.DecidedRound.RoundFate;
 import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.serve.ServingCluster;

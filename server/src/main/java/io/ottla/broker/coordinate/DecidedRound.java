@@ -2,6 +2,9 @@ package io.ottla.broker.coordinate;
 
 import io.ottla.broker.append.Event;
 import io.ottla.groups.GroupReply.MemberName;
+import io.ottla.groups.state.GroupRecord;
+import io.ottla.groups.state.GroupRecordJson;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -97,6 +100,83 @@ final class DecidedRound {
       return RoundFate.UNKNOWN;
     } catch (ExecutionException e) {
       throw new IllegalStateException("it is settled with a word, never with an exception", e);
+    }
+  }
+
+  /**
+   * Records of one decision that are appended together or not at all. Nobody changes them after
+   * {@link #of(List)} has made them.
+   *
+   * @param events the records as they are stored
+   * @param changedMembers the members whose assignment they change
+   * @param sizeBytes the size of all keys and values
+   */
+  record DecidedRecords(List<Event> events, List<MemberName> changedMembers, int sizeBytes) {
+    /** The largest size of records that are kept together. One entry of the journal holds them. */
+    static final int MOST_BYTES = 3 << 20;
+
+    /**
+     * Returns a decision's records, in one piece if they fit into one entry. Larger decisions are
+     * cut, between two groups if possible. Only decisions that any prefix leaves valid may be so
+     * large.
+     */
+    static List<DecidedRecords> of(List<GroupRecord> records) {
+      List<DecidedRecords> pieces = new ArrayList<>();
+      DecidedRecords piece = empty();
+      DecidedRecords ofGroup = empty();
+      String group = "";
+      for (GroupRecord record : records) {
+        DecidedRecords one = of(record);
+        if (!record.group().equals(group) || ofGroup.sizeBytes + one.sizeBytes > MOST_BYTES) {
+          piece = join(pieces, piece, ofGroup);
+          ofGroup = empty();
+          group = record.group();
+        }
+        ofGroup = ofGroup.plus(one);
+      }
+      pieces.add(join(pieces, piece, ofGroup));
+      return pieces;
+    }
+
+    /** Returns the piece with more records. If they do not fit, the piece is finished first. */
+    private static DecidedRecords join(
+        List<DecidedRecords> pieces, DecidedRecords piece, DecidedRecords more) {
+      if (piece.sizeBytes + more.sizeBytes <= MOST_BYTES) {
+        return piece.plus(more);
+      }
+      pieces.add(piece);
+      return more;
+    }
+
+    private static DecidedRecords empty() {
+      return new DecidedRecords(new ArrayList<>(), new ArrayList<>(), 0);
+    }
+
+    private DecidedRecords plus(DecidedRecords more) {
+      events.addAll(more.events);
+      changedMembers.addAll(more.changedMembers);
+      return new DecidedRecords(events, changedMembers, sizeBytes + more.sizeBytes);
+    }
+
+    private static DecidedRecords of(GroupRecord record) {
+      ByteBuffer key = GroupRecordJson.key(record);
+      ByteBuffer value = GroupRecordJson.value(record).orElse(null);
+      int sizeBytes = key.remaining() + (value == null ? 0 : value.remaining());
+      List<MemberName> changed =
+          switch (record) {
+            case GroupRecord.MemberSet set ->
+                List.of(new MemberName(set.group(), set.member().id()));
+            case GroupRecord.MemberRemoved gone ->
+                List.of(new MemberName(gone.group(), gone.memberId()));
+            case GroupRecord.GroupSet _,
+                GroupRecord.GroupRemoved _,
+                GroupRecord.OffsetSet _,
+                GroupRecord.OffsetRemoved _,
+                GroupRecord.Unknown _ ->
+                List.of();
+          };
+      Event event = new Event(null, key, value, List.of(), Event.NO_TIMESTAMP);
+      return new DecidedRecords(List.of(event), changed, sizeBytes);
     }
   }
 }

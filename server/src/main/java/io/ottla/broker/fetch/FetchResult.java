@@ -1,6 +1,6 @@
 package io.ottla.broker.fetch;
 
-import io.ottla.broker.read.RecordRun;
+import io.ottla.broker.read.DecodedBatch.RecordRun;
 import io.ottla.log.batch.StoredRecord;
 import java.util.List;
 import java.util.UUID;

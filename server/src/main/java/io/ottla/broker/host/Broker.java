@@ -7,7 +7,7 @@ import io.ottla.broker.store.PartitionStore;
 import io.ottla.catalog.Catalog;
 import io.ottla.disk.Disk;
 import io.ottla.log.segment.OpenFiles;
-import io.ottla.metadata.BrokerIdentity;
+import io.ottla.metadata.ClusterIdentity.BrokerIdentity;
 import io.ottla.metadata.ClusterMetadata;
 import io.ottla.replication.RaftBroker;
 import io.ottla.replication.group.ReplicatedState;

@@ -2,7 +2,7 @@ package io.ottla.broker.host;
 
 import io.ottla.broker.time.ClockFile;
 import io.ottla.broker.time.GuardedClock;
-import io.ottla.broker.time.TimeSource;
+import io.ottla.broker.time.GuardedClock.TimeSource;
 import io.ottla.disk.Disk;
 import io.ottla.loop.RecurringTask;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.ottla.broker.identity;
 
 import io.ottla.broker.port.KafkaPorts;
-import io.ottla.metadata.BrokerIdentity;
 import io.ottla.metadata.ClusterIdentity;
+import io.ottla.metadata.ClusterIdentity.BrokerIdentity;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.ottla.broker.observe;
 
-import io.ottla.broker.append.RoundHistograms;
+import io.ottla.broker.append.Accumulator.RoundHistograms;
 import io.ottla.broker.host.BrokerState;
 import io.ottla.broker.space.SpaceWatch;
 import io.ottla.broker.upkeep.UpkeepCounts;

@@ -20,7 +20,7 @@ import io.ottla.groups.GroupRequest;
 import io.ottla.groups.GroupRequest.Target;
 import io.ottla.groups.state.GroupView;
 import io.ottla.groups.state.Member;
-import io.ottla.groups.state.Ownership;
+import io.ottla.groups.state.Member.Ownership;
 import io.ottla.groups.state.StartFrom;
 import io.ottla.groups.state.TopicPartition;
 import java.util.Comparator;

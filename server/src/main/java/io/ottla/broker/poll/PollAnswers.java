@@ -1,12 +1,13 @@
 package io.ottla.broker.poll;
 
-import io.ottla.broker.poll.PollResult.PartitionRecords;
-import io.ottla.broker.poll.PollResult.Skipped;
+import io.ottla.broker.poll.PollEvents.PollResult;
+import io.ottla.broker.poll.PollEvents.PollResult.PartitionRecords;
+import io.ottla.broker.poll.PollEvents.PollResult.Skipped;
 import io.ottla.groups.GroupReply.Delivered;
 import io.ottla.groups.GroupReply.PollPlan;
 import io.ottla.groups.cursor.Cursor;
 import io.ottla.groups.cursor.CursorTrail;
-import io.ottla.groups.state.Ownership;
+import io.ottla.groups.state.Member.Ownership;
 import io.ottla.groups.state.TopicPartition;
 import io.ottla.metadata.Consumer;
 import java.util.ArrayList;

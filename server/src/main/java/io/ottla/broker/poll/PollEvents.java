@@ -8,10 +8,16 @@ import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.coordinate.LeaderWait;
 import io.ottla.broker.poll.PollingConsumers.Polling;
 import io.ottla.broker.read.BatchReader;
+import io.ottla.broker.read.DecodedBatch.RecordRun;
+import io.ottla.broker.read.ReadLimits;
 import io.ottla.broker.serve.TopicDirectory;
+import io.ottla.groups.state.StartFrom;
+import io.ottla.log.batch.StoredRecord;
 import io.ottla.metrics.Histogram;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -117,5 +123,85 @@ public final class PollEvents {
     } finally {
       nanos.addSince(startNanos + waitedNanos);
     }
+  }
+
+  /**
+   * A consumer's request for its next events.
+   *
+   * @param topic may be absent if {@code consumerId} is given; the consumer's subscription then
+   *     applies
+   * @param consumerId if absent, the consumer of the cursor or, without a cursor, a new one
+   * @param group if absent, a new consumer is alone in the group {@code consumer-<id>}
+   * @param from the place where a group without a commit starts
+   * @param cursor if present, reading continues exactly after the answer that had this cursor
+   * @param sessionTimeout the time that a new consumer may be silent
+   * @param autoCommit the settings by which later polls commit earlier answers
+   * @param paused partitions that this poll does not read. The consumer keeps them and its
+   *     positions in them. A stream ignores this and reads all partitions
+   */
+  public record PollRequest(
+      Optional<String> cluster,
+      Optional<String> topic,
+      Optional<Long> consumerId,
+      Optional<String> group,
+      StartFrom from,
+      Optional<String> cursor,
+      AutoCommit autoCommit,
+      Duration sessionTimeout,
+      ReadLimits limits,
+      Set<PollResult.NamedPartition> paused) {
+
+    /**
+     * The settings by which later polls commit delivered events.
+     *
+     * @param enabled if absent, the consumer's own setting applies; a new consumer commits
+     * @param interval the shortest time between two automatic commits
+     */
+    public record AutoCommit(Optional<Boolean> enabled, Duration interval) {}
+  }
+
+  /**
+   * A consumer's next events.
+   *
+   * @param revoking partitions that are to move to another member; this answer has none of their
+   *     events
+   * @param cursor the cursor after all events of this answer
+   * @param ids the cursors before and after each event; one owner at a time
+   * @param skipped the offsets that were removed before the consumer read them
+   */
+  public record PollResult(
+      long consumerId,
+      String group,
+      int generation,
+      List<NamedPartition> assignment,
+      List<NamedPartition> revoking,
+      List<PartitionRecords> records,
+      String cursor,
+      EventIds ids,
+      List<Skipped> skipped) {
+
+    /** A partition of a topic, by name. */
+    public record NamedPartition(String topic, int partition) {}
+
+    /** Records of one partition, in order. */
+    public record PartitionRecords(NamedPartition partition, List<RecordRun> runs) {
+      /** Returns the records of all runs in one list. */
+      public List<StoredRecord> records() {
+        return RecordRun.records(runs);
+      }
+
+      /** Returns the offset after the last record. */
+      public long nextOffset() {
+        RecordRun last = runs.getLast();
+        return last.batch().records().get(last.to() - 1).offset() + 1;
+      }
+    }
+
+    /**
+     * The offsets {@code [fromOffset, toOffset)}, which were removed before they were read. If
+     * {@code toOffset} is the lower one, the partition was recovered without its last events.
+     * Reading then continues with the events that have their offsets now.
+     */
+    public record Skipped(NamedPartition partition, long fromOffset, long toOffset) {}
   }
 }

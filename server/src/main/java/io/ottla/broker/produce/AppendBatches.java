@@ -8,6 +8,7 @@ import io.ottla.broker.append.AccumulatorLimits;
 import io.ottla.broker.append.PendingAppend;
 import io.ottla.broker.append.Share;
 import io.ottla.broker.append.Share.Condition;
+import io.ottla.broker.produce.ProduceEvents.ProduceCounts;
 import io.ottla.broker.sequence.BatchSequence;
 import io.ottla.broker.sequence.Claim;
 import io.ottla.broker.serve.DataGroup;

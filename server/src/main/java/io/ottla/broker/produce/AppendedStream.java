@@ -4,6 +4,7 @@ import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.append.Share;
 import io.ottla.broker.append.Share.Condition;
+import io.ottla.broker.produce.ProduceEvents.ProduceCounts;
 import io.ottla.broker.produce.ProduceEvents.StreamRequest;
 import io.ottla.broker.produce.ProduceStream.CommittedRange;
 import io.ottla.broker.sequence.ProducerClaim;

@@ -4,6 +4,7 @@ import io.ottla.broker.append.Accumulator;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.append.PendingAppend;
 import io.ottla.broker.append.Share;
+import io.ottla.broker.produce.ProduceEvents.ProduceCounts;
 import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.store.Outcome;
@@ -116,7 +117,7 @@ final class Delivery {
           && shares.get(k).payload() instanceof Share.Events(var _, List<Event> appended, var _)) {
         events += appended.size();
         for (int i = 0; i < appended.size(); i++) {
-          bytes += EventRules.sizeBytes(appended.get(i));
+          bytes += appended.get(i).sizeBytes();
         }
       }
     }

@@ -4,11 +4,8 @@ import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.append.Event;
 import io.ottla.log.batch.Compression;
-import io.ottla.log.batch.Header;
 import io.ottla.metadata.Topic;
 import io.ottla.metadata.TopicConfig;
-import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -41,7 +38,7 @@ final class EventRules {
           .inField("key")
           .notAppended();
     }
-    long sizeBytes = sizeBytes(event);
+    long sizeBytes = event.sizeBytes();
     if (sizeBytes > config.maxRecordBytes()) {
       return Refusal.of(
               RefusalCode.RECORD_TOO_LARGE,
@@ -50,19 +47,6 @@ final class EventRules {
           .notAppended();
     }
     return null;
-  }
-
-  /** Returns the total size of key, value and headers, in bytes. */
-  static long sizeBytes(Event event) {
-    long bytes = event.key() == null ? 0 : event.key().remaining();
-    bytes += event.value() == null ? 0 : event.value().remaining();
-    List<Header> headers = event.headers();
-    for (int i = 0; i < headers.size(); i++) {
-      Header header = headers.get(i);
-      bytes += header.name().getBytes(StandardCharsets.UTF_8).length;
-      bytes += header.value() == null ? 0 : header.value().length;
-    }
-    return bytes;
   }
 
   /**

@@ -5,14 +5,22 @@ import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.append.Share;
 import io.ottla.broker.append.Share.Condition;
+import io.ottla.broker.produce.ProduceEvents.ProduceResult.EventResult;
 import io.ottla.broker.sequence.ProducerClaim;
 import io.ottla.broker.sequence.ProducerClaim.Mark;
 import io.ottla.broker.sequence.ProducerClaim.ProducerKey;
+import io.ottla.broker.sequence.SequenceProgress;
 import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.broker.serve.TopicDirectory.TopicRef;
 import io.ottla.broker.store.Outcome;
+import io.ottla.broker.store.Outcome.Appended;
+import io.ottla.broker.store.Outcome.Known;
+import io.ottla.broker.store.Outcome.Unknown;
+import io.ottla.broker.traffic.TopicTraffic;
 import io.ottla.log.batch.Compression;
+import io.ottla.log.batch.RecordBatch;
 import io.ottla.metadata.Topic;
+import io.ottla.metrics.Histogram;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -198,4 +206,203 @@ public final class ProduceEvents {
       String topic,
       Duration timeout,
       Optional<ProducerSequence> producer) {}
+
+  /**
+   * A request to append events to one topic. All events are checked before any is appended.
+   *
+   * @param events at least one, in input order
+   * @param producer if empty, a retry appends the events again
+   */
+  public record ProduceRequest(
+      Optional<String> cluster,
+      String topic,
+      List<Event> events,
+      Duration timeout,
+      Optional<ProducerSequence> producer) {}
+
+  /**
+   * The results of a request's events, of which at least one is committed.
+   *
+   * @param events one result per event, in input order
+   */
+  public record ProduceResult(String topic, List<EventResult> events) {
+    /** The result of one event. */
+    public sealed interface EventResult {
+      /** The event is on the disks of a majority of the partition's replicas. */
+      record Committed(int partition, long offset, long timestampMs) implements EventResult {}
+
+      /** The event failed. The refusal says whether the event may have been appended. */
+      record Failed(int partition, Refusal refusal) implements EventResult {}
+    }
+
+    /** Returns whether every event is committed. */
+    public boolean allCommitted() {
+      for (EventResult event : events) {
+        if (event instanceof EventResult.Failed) {
+          return false;
+        }
+      }
+      return true;
+    }
+  }
+
+  /**
+   * A request's events, divided by partition. One owner at a time.
+   *
+   * @param events all events, in input order
+   * @param partitionOf element i is the partition of event i
+   * @param partitions the partitions that receive events, each once
+   * @param eventsOf element k has the events of {@code partitions[k]}, in input order
+   */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  record Shares(
+      List<Event> events, int[] partitionOf, int[] partitions, List<List<Event>> eventsOf) {
+    /**
+     * Divides the events by partition. Each element of {@code partitionOf} is below {@code
+     * partitionCount}.
+     */
+    static Shares of(List<Event> events, int[] partitionOf, int partitionCount) {
+      if (partitionOf.length == 1) {
+        return new Shares(events, partitionOf, partitionOf, List.of(events));
+      }
+      int[] counts = new int[partitionCount];
+      int used = 0;
+      for (int partition : partitionOf) {
+        if (counts[partition]++ == 0) {
+          used++;
+        }
+      }
+      int[] partitions = new int[used];
+      int[] slotOf = new int[partitionCount];
+      List<List<Event>> eventsOf = new ArrayList<>(used);
+      for (int partition = 0; partition < partitionCount; partition++) {
+        if (counts[partition] > 0) {
+          slotOf[partition] = eventsOf.size();
+          partitions[eventsOf.size()] = partition;
+          eventsOf.add(new ArrayList<>(counts[partition]));
+        }
+      }
+      for (int i = 0; i < partitionOf.length; i++) {
+        eventsOf.get(slotOf[partitionOf[i]]).add(events.get(i));
+      }
+      return new Shares(events, partitionOf, partitions, eventsOf);
+    }
+  }
+
+  /**
+   * Turns the outcomes of a request's shares into results of its events. A retry gets the same
+   * answer as the first attempt. Used once.
+   *
+   * @param timestampMs the time of events that have none of their own
+   */
+  private record EventResults(
+      Topic topic,
+      Shares shares,
+      List<Share> sent,
+      List<@Nullable Outcome> outcomes,
+      AppendRefusals refusals,
+      long timestampMs) {
+
+    Answer<ProduceResult> answer() {
+      boolean someAppended = false;
+      int failed = -1;
+      for (int k = 0; k < outcomes.size(); k++) {
+        Outcome outcome = outcomes.get(k);
+        if (isAppended(k)) {
+          someAppended = true;
+        } else if (outcome != null
+            && (failed < 0 || outcome instanceof Unknown || isAppendedApart(k))) {
+          failed = k;
+        }
+      }
+      return someAppended
+          ? Answer.ok(new ProduceResult(topic.name(), eventResults()))
+          : Answer.refused(refusal(failed));
+    }
+
+    /** Returns whether this request or an earlier attempt appended the share without gaps. */
+    private boolean isAppended(int k) {
+      return switch (outcomes.get(k)) {
+        case Appended appended -> true;
+        case Known(SequenceProgress progress) -> has(k, progress) && isWithoutGaps(progress);
+        case null, default -> false;
+      };
+    }
+
+    /**
+     * Returns whether the share is in its partition with other events between its own. The share
+     * was then sent as a stream, and the offset of each single event is unknown.
+     */
+    private boolean isAppendedApart(int k) {
+      return outcomes.get(k) instanceof Known(SequenceProgress progress)
+          && has(k, progress)
+          && !isWithoutGaps(progress);
+    }
+
+    private boolean has(int k, SequenceProgress progress) {
+      return sent.get(k).claim().orElseThrow() instanceof ProducerClaim claim
+          && progress.mark().equals(claim.after());
+    }
+
+    private static boolean isWithoutGaps(SequenceProgress progress) {
+      return progress.lastOffset() - progress.firstOffset() + 1 == progress.count();
+    }
+
+    private List<EventResult> eventResults() {
+      long[] nextOffset = new long[topic.partitions()];
+      long[] timestamp = new long[topic.partitions()];
+      boolean[] isStamped = new boolean[topic.partitions()];
+      EventResult[] failure = new EventResult[topic.partitions()];
+      for (int k = 0; k < outcomes.size(); k++) {
+        int partition = shares.partitions()[k];
+        if (!isAppended(k)) {
+          failure[partition] = new EventResult.Failed(partition, refusal(k));
+        } else if (outcomes.get(k) instanceof Appended(long baseOffset, long appendTimeMs)) {
+          nextOffset[partition] = baseOffset;
+          isStamped[partition] = appendTimeMs != RecordBatch.OWN_TIMES;
+          timestamp[partition] = isStamped[partition] ? appendTimeMs : timestampMs;
+        } else if (outcomes.get(k) instanceof Known(SequenceProgress progress)) {
+          nextOffset[partition] = progress.firstOffset();
+          timestamp[partition] = progress.timestampMs();
+          isStamped[partition] = topic.config().stamped();
+        }
+      }
+      List<Event> events = shares.events();
+      List<EventResult> results = new ArrayList<>(events.size());
+      for (int i = 0; i < events.size(); i++) {
+        int partition = shares.partitionOf()[i];
+        long own = events.get(i).timestampMs();
+        results.add(
+            failure[partition] != null
+                ? failure[partition]
+                : new EventResult.Committed(
+                    partition,
+                    nextOffset[partition]++,
+                    isStamped[partition] || own == Event.NO_TIMESTAMP
+                        ? timestamp[partition]
+                        : own));
+      }
+      return results;
+    }
+
+    private Refusal refusal(int k) {
+      int partition = shares.partitions()[k];
+      return isAppendedApart(k)
+          ? refusals.appendedAsStream(partition)
+          : refusals.of(outcomes.get(k), partition);
+    }
+  }
+
+  /**
+   * Counts of all published events. Thread-safe.
+   *
+   * @param traffic the events that were appended, by topic; a repetition of a sequence counts once
+   * @param nanos the time until the outcome of a request, or of a piece of an upload, was known
+   */
+  public record ProduceCounts(TopicTraffic traffic, Histogram nanos) {
+    /** Creates counts of nothing. */
+    public ProduceCounts() {
+      this(new TopicTraffic(), Histogram.ofNanos());
+    }
+  }
 }

@@ -5,6 +5,7 @@ import io.ottla.log.batch.CorruptBatchException;
 import io.ottla.log.batch.RecordBatch;
 import io.ottla.log.batch.StoredRecord;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -124,5 +125,27 @@ public final class DecodedBatch {
       }
     }
     return low;
+  }
+
+  /**
+   * Consecutive records of one batch, with the indexes {@code [from, to)}. Immutable.
+   *
+   * @param from the first index, inclusive
+   * @param to the last index, exclusive and greater than {@code from}
+   */
+  public record RecordRun(DecodedBatch batch, int from, int to) {
+    /** Returns the records of this run. */
+    public List<StoredRecord> records() {
+      return batch.records().subList(from, to);
+    }
+
+    /** Returns the records of all runs in one list. */
+    public static List<StoredRecord> records(List<RecordRun> runs) {
+      List<StoredRecord> records = new ArrayList<>();
+      for (RecordRun run : runs) {
+        records.addAll(run.records());
+      }
+      return records;
+    }
   }
 }

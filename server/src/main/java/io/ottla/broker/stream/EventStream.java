@@ -2,9 +2,9 @@ package io.ottla.broker.stream;
 
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.poll.EventIds;
-import io.ottla.broker.poll.PollResult.NamedPartition;
-import io.ottla.broker.poll.PollResult.PartitionRecords;
-import io.ottla.broker.poll.PollResult.Skipped;
+import io.ottla.broker.poll.PollEvents.PollResult.NamedPartition;
+import io.ottla.broker.poll.PollEvents.PollResult.PartitionRecords;
+import io.ottla.broker.poll.PollEvents.PollResult.Skipped;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -5,7 +5,7 @@ import io.ottla.broker.coordinate.CoordinatorRunner;
 import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.fetch.FetchRequest;
 import io.ottla.broker.fetch.PartitionTail;
-import io.ottla.broker.poll.PollRequest;
+import io.ottla.broker.poll.PollEvents.PollRequest;
 import io.ottla.broker.poll.PollingConsumers;
 import io.ottla.broker.read.BatchReader;
 import io.ottla.broker.serve.TopicDirectory;

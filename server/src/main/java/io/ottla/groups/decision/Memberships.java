@@ -4,7 +4,7 @@ import io.ottla.groups.state.Group;
 import io.ottla.groups.state.GroupHeader;
 import io.ottla.groups.state.GroupRecord;
 import io.ottla.groups.state.Member;
-import io.ottla.groups.state.Ownership;
+import io.ottla.groups.state.Member.Ownership;
 import io.ottla.groups.state.TopicPartition;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,5 +1,8 @@
 package io.ottla.groups.state;
 
+import io.ottla.groups.state.GroupHeader.GroupTopic;
+import io.ottla.groups.state.Member.Ownership;
+import io.ottla.groups.state.Member.Subscription;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Optional;

@@ -1,5 +1,6 @@
 package io.ottla.groups.state;
 
+import io.ottla.groups.state.Member.Ownership;
 import java.nio.charset.StandardCharsets;
 
 /** Upper estimates of the size of groups, on the heap of one replica and as records. Stateless. */

@@ -1,5 +1,6 @@
 package io.ottla.groups.state;
 
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -65,5 +66,41 @@ public record Member(
     kept.values().removeIf(ownership -> !topics.test(ownership.topic()));
     return withOwned(kept)
         .withSubscription(subscription.to(subscription.topics().stream().filter(topics).toList()));
+  }
+
+  /**
+   * A member's ownership of a partition. Immutable.
+   *
+   * @param topic the topic's name when the partition was assigned
+   * @param epoch the group's generation when the partition was assigned. Every new ownership has
+   *     another epoch, even if a former owner returns
+   * @param revoking whether the partition must move: the owner may still commit, but gets no
+   *     further events
+   */
+  public record Ownership(String topic, int epoch, boolean revoking) {
+    public Ownership revoked(boolean isRevoking) {
+      return new Ownership(topic, epoch, isRevoking);
+    }
+  }
+
+  /**
+   * The topics that a member reads, and its settings. Immutable.
+   *
+   * @param topics the topics' names, sorted, each once
+   * @param from the position at which partitions without a commit start
+   * @param sessionTimeoutMs the time that the member may be silent before other members get its
+   *     partitions
+   * @param autoCommit whether a poll commits the events of earlier answers
+   */
+  public record Subscription(
+      List<String> topics, StartFrom from, long sessionTimeoutMs, boolean autoCommit) {
+    public Subscription {
+      topics = topics.stream().distinct().sorted().toList();
+    }
+
+    /** Returns a subscription to other topics with the same settings. */
+    public Subscription to(List<String> otherTopics) {
+      return new Subscription(otherTopics, from, sessionTimeoutMs, autoCommit);
+    }
   }
 }

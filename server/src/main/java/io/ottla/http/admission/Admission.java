@@ -13,7 +13,7 @@ import io.ottla.http.head.RequestHeaders;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.reply.SlowClients.WatchedClient;
-import io.ottla.http.request.Permission;
+import io.ottla.http.request.Route.Permission;
 import io.ottla.loop.RecurringTask;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;

@@ -1,8 +1,14 @@
 package io.ottla.http.body;
 
+import io.helidon.http.HeaderNames;
+import io.helidon.http.Headers;
 import io.ottla.broker.memory.MemoryShare;
+import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
+import io.ottla.log.batch.Compression;
 import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
@@ -67,7 +73,7 @@ public final class ArrivingBody implements ByteSource, AutoCloseable {
   }
 
   /** Sets the encoding of the body. Must be called before anything is read. */
-  public void decode(Encodings.Coding coding) throws ProblemException {
+  public void decode(Coding coding) throws ProblemException {
     switch (coding) {
       case IDENTITY -> {}
       case GZIP -> {
@@ -223,5 +229,49 @@ public final class ArrivingBody implements ByteSource, AutoCloseable {
       memory.give(takenBytes);
       takenBytes = 0;
     }
+  }
+
+  /** An encoding of a body. */
+  enum Coding {
+    IDENTITY,
+    GZIP,
+    DEFLATE,
+    ZSTD
+  }
+
+  /** Returns the encoding of the body. Refuses an encoding that cannot be decoded. */
+  public static Coding codingOf(Headers headers) throws ProblemException {
+    if (!headers.contains(HeaderNames.CONTENT_ENCODING)) {
+      return Coding.IDENTITY;
+    }
+    Coding coding = Coding.IDENTITY;
+    List<String> values = headers.get(HeaderNames.CONTENT_ENCODING).allValues();
+    for (String name : String.join(",", values).split(",", -1)) {
+      Coding next = named(name.trim().toLowerCase(Locale.ROOT));
+      if (next != Coding.IDENTITY && coding != Coding.IDENTITY) {
+        throw unsupported("A body may be encoded once, not in one coding upon another.");
+      }
+      coding = next == Coding.IDENTITY ? coding : next;
+    }
+    if (coding == Coding.ZSTD && !Compression.ZSTD.isAvailable()) {
+      throw unsupported("This server cannot load the library for zstd; its log says why.");
+    }
+    return coding;
+  }
+
+  private static Coding named(String name) throws ProblemException {
+    return switch (name) {
+      case "identity", "" -> Coding.IDENTITY;
+      case "gzip", "x-gzip" -> Coding.GZIP;
+      case "deflate" -> Coding.DEFLATE;
+      case "zstd" -> Coding.ZSTD;
+      default ->
+          throw unsupported(
+              "The Content-Encoding of a body must be gzip, deflate, zstd or identity.");
+    };
+  }
+
+  private static ProblemException unsupported(String detail) {
+    return new ProblemException(Problem.of(415, "unsupported_encoding", detail));
   }
 }

@@ -1,7 +1,7 @@
 package io.ottla.http.event;
 
-import io.ottla.broker.poll.PollResult.NamedPartition;
-import io.ottla.broker.read.RecordRun;
+import io.ottla.broker.poll.PollEvents.PollResult.NamedPartition;
+import io.ottla.broker.read.DecodedBatch.RecordRun;
 import io.ottla.http.form.EventJson;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.log.batch.StoredRecord;

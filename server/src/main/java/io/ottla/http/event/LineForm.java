@@ -1,7 +1,7 @@
 package io.ottla.http.event;
 
-import io.ottla.broker.poll.PollResult.PartitionRecords;
-import io.ottla.broker.read.RecordRun;
+import io.ottla.broker.poll.PollEvents.PollResult.PartitionRecords;
+import io.ottla.broker.read.DecodedBatch.RecordRun;
 import io.ottla.broker.stream.EventStream.StreamPart;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.problem.Problem;

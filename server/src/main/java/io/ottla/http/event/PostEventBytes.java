@@ -1,7 +1,8 @@
 package io.ottla.http.event;
 
 import io.ottla.broker.append.Event;
-import io.ottla.broker.produce.ProduceRequest;
+import io.ottla.broker.produce.ProduceEvents.ProduceRequest;
+import io.ottla.http.event.PostEvents.ProduceReply;
 import io.ottla.http.form.Fields;
 import io.ottla.http.head.RequestHeaders.SentHeader;
 import io.ottla.http.json.InvalidJsonException;

@@ -1,10 +1,10 @@
 package io.ottla.http.event;
 
 import io.ottla.broker.fetch.FetchResult;
-import io.ottla.broker.poll.PollResult;
-import io.ottla.broker.poll.PollResult.NamedPartition;
-import io.ottla.broker.poll.PollResult.PartitionRecords;
-import io.ottla.broker.poll.PollResult.Skipped;
+import io.ottla.broker.poll.PollEvents.PollResult;
+import io.ottla.broker.poll.PollEvents.PollResult.NamedPartition;
+import io.ottla.broker.poll.PollEvents.PollResult.PartitionRecords;
+import io.ottla.broker.poll.PollEvents.PollResult.Skipped;
 import io.ottla.broker.stream.EventStream.BeyondEnd;
 import io.ottla.http.form.EventJson;
 import io.ottla.http.json.JsonBuffer;

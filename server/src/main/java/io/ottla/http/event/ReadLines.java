@@ -3,11 +3,11 @@ package io.ottla.http.event;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.ottla.broker.fetch.FetchResult;
-import io.ottla.broker.poll.PollResult;
-import io.ottla.broker.poll.PollResult.NamedPartition;
-import io.ottla.broker.poll.PollResult.PartitionRecords;
-import io.ottla.broker.poll.PollResult.Skipped;
-import io.ottla.broker.read.RecordRun;
+import io.ottla.broker.poll.PollEvents.PollResult;
+import io.ottla.broker.poll.PollEvents.PollResult.NamedPartition;
+import io.ottla.broker.poll.PollEvents.PollResult.PartitionRecords;
+import io.ottla.broker.poll.PollEvents.PollResult.Skipped;
+import io.ottla.broker.read.DecodedBatch.RecordRun;
 import io.ottla.http.json.JsonBuffer;
 import java.util.List;
 

@@ -1,11 +1,10 @@
 package io.ottla.http.event;
 
 import io.ottla.broker.append.Event;
-import io.ottla.broker.produce.ProduceRequest;
+import io.ottla.broker.produce.ProduceEvents.ProduceRequest;
 import io.ottla.http.form.LineParser;
 import io.ottla.http.form.ProduceBody;
 import io.ottla.http.head.RequestHeaders;
-import io.ottla.http.head.RequestId;
 import io.ottla.log.batch.Header;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -33,7 +32,7 @@ public record TraceHeaders(List<Header> headers) {
         .first(TRACE_PARENT)
         .filter(value -> TRACE.matcher(value).matches())
         .ifPresent(value -> found.add(header(TRACE_PARENT, value)));
-    RequestId.of(request).ifPresent(id -> found.add(header(RequestId.NAME, id)));
+    request.requestId().ifPresent(id -> found.add(header(RequestHeaders.REQUEST_ID, id)));
     return new TraceHeaders(found);
   }
 

@@ -2,8 +2,8 @@ package io.ottla.http.form;
 
 import io.ottla.broker.answer.Appended;
 import io.ottla.broker.answer.Refusal;
-import io.ottla.broker.produce.ProduceResult;
-import io.ottla.broker.produce.ProduceResult.EventResult;
+import io.ottla.broker.produce.ProduceEvents.ProduceResult;
+import io.ottla.broker.produce.ProduceEvents.ProduceResult.EventResult;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.json.Utf8;

@@ -1,10 +1,10 @@
 package io.ottla.http.form;
 
 import io.ottla.broker.answer.Refusal;
-import io.ottla.broker.produce.ProduceResult;
-import io.ottla.broker.produce.ProduceResult.EventResult;
-import io.ottla.broker.produce.ProduceResult.EventResult.Committed;
-import io.ottla.broker.produce.ProduceResult.EventResult.Failed;
+import io.ottla.broker.produce.ProduceEvents.ProduceResult;
+import io.ottla.broker.produce.ProduceEvents.ProduceResult.EventResult;
+import io.ottla.broker.produce.ProduceEvents.ProduceResult.EventResult.Committed;
+import io.ottla.broker.produce.ProduceEvents.ProduceResult.EventResult.Failed;
 import io.ottla.broker.produce.ProduceStream.CommittedRange;
 import io.ottla.broker.produce.ProduceStream.Progress;
 import io.ottla.http.json.JsonBuffer;

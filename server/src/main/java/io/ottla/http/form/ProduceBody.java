@@ -1,7 +1,7 @@
 package io.ottla.http.form;
 
 import io.ottla.broker.append.Event;
-import io.ottla.broker.produce.ProduceRequest;
+import io.ottla.broker.produce.ProduceEvents.ProduceRequest;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.Utf8;
@@ -169,5 +169,30 @@ public final class ProduceBody {
   static InvalidJsonException both(String name) {
     return InvalidJsonException.field(
         name, "\"" + name + "\" is given both in the query and in the body.");
+  }
+
+  /**
+   * The fields of the JSON body of {@code POST /events}, as the body gives them. One owner at a
+   * time.
+   */
+  static final class ProduceFields {
+    /** The value of a number that was not given. */
+    static final long NOT_SAID = -1;
+
+    @Nullable String topic;
+    @Nullable String cluster;
+    @Nullable String results;
+    long producerId = NOT_SAID;
+    long sequence = NOT_SAID;
+    long timeoutMs = NOT_SAID;
+
+    /** The list of events; null if the body has no such list. */
+    @Nullable List<Event> events;
+
+    /** The event that is made of the fields outside of a list; null only if there is a list. */
+    @Nullable Event single;
+
+    /** The name of the first event field outside of a list. */
+    @Nullable String firstOfSingle;
   }
 }

@@ -2,6 +2,7 @@ package io.ottla.http.form;
 
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
+import io.ottla.http.form.ProduceBody.ProduceFields;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.KnownFields;

@@ -1,6 +1,7 @@
 package io.ottla.http.form;
 
 import io.ottla.broker.append.Event;
+import io.ottla.http.form.ProduceBody.ProduceFields;
 import io.ottla.http.json.Ascii;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.JsonScan;

@@ -9,6 +9,7 @@ import io.helidon.http.HeaderValues;
 import io.helidon.http.Headers;
 import io.helidon.http.Http1HeadersParser;
 import io.ottla.http.body.FramedBody;
+import io.ottla.http.head.RequestHead.RequestTarget;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import java.util.ArrayList;
@@ -86,7 +87,7 @@ public final class HeadReader {
         method,
         target,
         isHttp10,
-        headers,
+        new RequestHeaders(headers),
         host(headers, target, isHttp10),
         persists(headers, isHttp10),
         bodyBytes(headers, isHttp10));

@@ -2,6 +2,7 @@ package io.ottla.http.head;
 
 import io.helidon.http.HeaderName;
 import io.helidon.http.HeaderNames;
+import io.helidon.http.HeaderValues;
 import io.helidon.http.Headers;
 import io.helidon.http.WritableHeaders;
 import java.util.ArrayList;
@@ -16,12 +17,18 @@ import java.util.Optional;
  * request's thread.
  */
 public final class RequestHeaders {
+  /** The name of the header with a request's id, in the request and in its answer. */
+  public static final String REQUEST_ID = "X-Request-Id";
+
+  private static final HeaderName ID = HeaderNames.create(REQUEST_ID);
+  private static final int MOST_ID_CHARS = 128;
+
   private final Headers headers;
 
   /** A header as it was sent. Several headers may have the same name. */
   public record SentHeader(String name, String value) {}
 
-  public RequestHeaders(Headers headers) {
+  RequestHeaders(Headers headers) {
     this.headers = headers;
   }
 
@@ -38,7 +45,7 @@ public final class RequestHeaders {
   }
 
   /** Returns the first value of a header that is read often, by its prepared name. */
-  Optional<String> first(HeaderName name) {
+  public Optional<String> first(HeaderName name) {
     return headers.first(name);
   }
 
@@ -74,5 +81,25 @@ public final class RequestHeaders {
                         value ->
                             found.add(new SentHeader(header.headerName().defaultCase(), value))));
     return found;
+  }
+
+  /** Returns all headers, in the form of the web server's library. */
+  public Headers all() {
+    return headers;
+  }
+
+  /** Returns whether the client waits to be asked for the body (RFC 9110, 10.1.1). */
+  public boolean expectsContinue() {
+    return headers.contains(HeaderNames.EXPECT) && headers.containsToken(HeaderValues.EXPECT_100);
+  }
+
+  /**
+   * Returns the id that a client or a proxy has given to the request. Empty if there is none, or if
+   * it is longer than 128 characters or has others than visible ASCII.
+   */
+  public Optional<String> requestId() {
+    return first(ID)
+        .filter(id -> !id.isEmpty() && id.length() <= MOST_ID_CHARS)
+        .filter(id -> id.chars().allMatch(c -> c > ' ' && c < 0x7f));
   }
 }

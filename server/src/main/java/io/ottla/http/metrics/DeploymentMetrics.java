@@ -1,6 +1,6 @@
 package io.ottla.http.metrics;
 
-import io.ottla.broker.append.RoundHistograms;
+import io.ottla.broker.append.Accumulator.RoundHistograms;
 import io.ottla.broker.host.BrokerState;
 import io.ottla.broker.observe.ClusterNumbers;
 import io.ottla.broker.observe.ClusterNumbers.Lag;

@@ -6,7 +6,6 @@ import io.ottla.broker.answer.Appended;
 import io.ottla.broker.node.Nodes;
 import io.ottla.http.body.ArrivingBody;
 import io.ottla.http.head.RequestHead;
-import io.ottla.http.head.RequestHeaders;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.reply.ClientWatch;
@@ -169,7 +168,7 @@ public final class Relay implements AutoCloseable {
     boolean mayBePoll =
         head.target().path().equals("/events")
             && !("&" + head.target().query()).contains("&partition=")
-            && !new RequestHeaders(head.headers()).list("Accept").contains("text/event-stream");
+            && !head.headers().list("Accept").contains("text/event-stream");
     return (head.method().equals("GET") && !mayBePoll) || head.isHead();
   }
 

@@ -108,7 +108,7 @@ final class Upstream implements AutoCloseable {
       text.append('?').append(head.target().query());
     }
     text.append(head.isHttp10() ? " HTTP/1.0\r\n" : " HTTP/1.1\r\n");
-    for (Header header : head.headers()) {
+    for (Header header : head.headers().all()) {
       if (!header.name().equalsIgnoreCase(EXPECT)) {
         for (String value : header.allValues()) {
           text.append(header.name()).append(": ").append(value).append("\r\n");

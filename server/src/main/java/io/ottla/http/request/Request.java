@@ -2,8 +2,8 @@ package io.ottla.http.request;
 
 import io.ottla.access.caller.Principal;
 import io.ottla.access.right.Rights;
+import io.ottla.broker.memory.MemoryClaim;
 import io.ottla.broker.poll.WaitingClient;
-import io.ottla.http.body.RequestMemory;
 import io.ottla.http.form.Fields;
 import io.ottla.http.head.RequestHeaders;
 import io.ottla.http.json.InvalidJsonException;
@@ -104,5 +104,25 @@ public record Request(
   /** Returns the fields of the query alone. */
   public Fields queryFields(KnownFields known) throws InvalidJsonException {
     return Fields.read(query, body, 0, known);
+  }
+
+  /**
+   * The memory that one request holds beside its body. It is given back when the request is
+   * answered. Thread-safe.
+   *
+   * @param request the memory for the objects that are made of its body
+   * @param answer the memory for the answer to its client
+   */
+  public record RequestMemory(MemoryClaim request, MemoryClaim answer) implements AutoCloseable {
+    /** Returns memory without a limit, for a request that is alone. */
+    public static RequestMemory unbounded() {
+      return new RequestMemory(MemoryClaim.unbounded(), MemoryClaim.unbounded());
+    }
+
+    @Override
+    public void close() {
+      request.close();
+      answer.close();
+    }
   }
 }

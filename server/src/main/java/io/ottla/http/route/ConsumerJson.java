@@ -3,7 +3,7 @@ package io.ottla.http.route;
 import io.ottla.broker.consumer.ConsumerDescription;
 import io.ottla.broker.consumer.ConsumerMembership;
 import io.ottla.broker.consumer.ConsumerSettings;
-import io.ottla.broker.poll.PollResult.NamedPartition;
+import io.ottla.broker.poll.PollEvents.PollResult.NamedPartition;
 import io.ottla.groups.state.StartFrom;
 import java.time.Instant;
 import java.util.List;

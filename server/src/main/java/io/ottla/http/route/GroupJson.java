@@ -5,7 +5,7 @@ import io.ottla.broker.consumer.GroupDescription.MemberDescription;
 import io.ottla.broker.consumer.GroupDescription.OwnedPartition;
 import io.ottla.broker.consumer.GroupDescription.Summary;
 import io.ottla.broker.offset.OffsetsResult.PartitionProgress;
-import io.ottla.broker.poll.PollResult.NamedPartition;
+import io.ottla.broker.poll.PollEvents.PollResult.NamedPartition;
 import io.ottla.metadata.Names;
 import java.util.List;
 import java.util.Locale;

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.ottla.access.caller.RateLimits;
 import io.ottla.access.right.Grant;
 import io.ottla.access.right.Rights;
-import io.ottla.access.right.Role;
+import io.ottla.access.right.Rights.Role;
 import io.ottla.access.token.Agreement.NotAgreedException;
 import io.ottla.access.token.Secret;
 import io.ottla.access.token.Token;

@@ -3,7 +3,7 @@ package io.ottla.http.server;
 import io.helidon.http.HeaderName;
 import io.helidon.http.HeaderNames;
 import io.ottla.http.head.RequestHead;
-import io.ottla.http.head.RequestId;
+import io.ottla.http.head.RequestHeaders;
 import io.ottla.http.reply.SlowClients.WatchedClient;
 import java.net.InetSocketAddress;
 import java.util.regex.Pattern;
@@ -20,7 +20,7 @@ public final class AccessLog {
   public static final String LOGGER = "access";
 
   private static final Logger LOG = LoggerFactory.getLogger(LOGGER);
-  private static final HeaderName REQUEST_ID = HeaderNames.create(RequestId.NAME);
+  private static final HeaderName REQUEST_ID = HeaderNames.create(RequestHeaders.REQUEST_ID);
   private static final Pattern NOT_PRINTABLE = Pattern.compile("[^\\x21-\\x7e]");
   private static final int MOST_CHARACTERS = 200;
   static final String UNKNOWN = "-";

@@ -2,7 +2,6 @@ package io.ottla.http.server;
 
 import io.helidon.common.buffers.DataReader;
 import io.helidon.http.HeaderNames;
-import io.helidon.http.HeaderValues;
 import io.helidon.http.Headers;
 import io.helidon.webserver.CloseConnectionException;
 import io.ottla.access.caller.Principal;
@@ -14,16 +13,13 @@ import io.ottla.http.admission.CrossOrigin;
 import io.ottla.http.body.ArrivingBody;
 import io.ottla.http.body.BodyReader;
 import io.ottla.http.body.CountedInput;
-import io.ottla.http.body.Encodings;
 import io.ottla.http.body.FramedBody;
-import io.ottla.http.body.RequestMemory;
 import io.ottla.http.caller.AuditEntries;
 import io.ottla.http.head.HostCheck;
 import io.ottla.http.head.Media;
 import io.ottla.http.head.PercentEncoding;
 import io.ottla.http.head.RequestHead;
 import io.ottla.http.head.RequestHeaders;
-import io.ottla.http.head.RequestId;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.metrics.ServerCounts;
 import io.ottla.http.problem.Problem;
@@ -38,11 +34,12 @@ import io.ottla.http.reply.SlowClients;
 import io.ottla.http.reply.SlowClients.WatchedClient;
 import io.ottla.http.reply.StreamBody;
 import io.ottla.http.request.ArrivingHandler;
-import io.ottla.http.request.Permission;
 import io.ottla.http.request.Request;
+import io.ottla.http.request.Request.RequestMemory;
 import io.ottla.http.request.RequestHandler;
 import io.ottla.http.request.Route;
 import io.ottla.http.request.Route.Handling;
+import io.ottla.http.request.Route.Permission;
 import io.ottla.http.server.NodeRole.Answerer;
 import io.ottla.http.server.RouteTable.Match;
 import java.util.List;
@@ -211,7 +208,7 @@ final class Dispatcher {
       switch (reply) {
         case Reply.Whole there ->
             writer.send(
-                Gzip.ifWanted(there, new RequestHeaders(request.headers()), memory.answer()),
+                Gzip.ifWanted(there, request.headers(), memory.answer()),
                 request.isHead(),
                 after(request, closes));
         case Reply.Streamed streamed -> {
@@ -273,8 +270,10 @@ final class Dispatcher {
 
   /** Returns the answer with the id that the client has given to the request, if any. */
   private static Reply identified(Reply reply, RequestHead request) {
-    return RequestId.of(new RequestHeaders(request.headers()))
-        .map(id -> reply.with(RequestId.NAME, id))
+    return request
+        .headers()
+        .requestId()
+        .map(id -> reply.with(RequestHeaders.REQUEST_ID, id))
         .orElse(reply);
   }
 
@@ -286,10 +285,7 @@ final class Dispatcher {
   }
 
   private ArrivingBody open(RequestHead request, WatchedClient client) {
-    boolean waitsToBeAsked =
-        request.headers().contains(HeaderNames.EXPECT)
-            && request.headers().containsToken(HeaderValues.EXPECT_100)
-            && !request.isHttp10();
+    boolean waitsToBeAsked = request.headers().expectsContinue() && !request.isHttp10();
     return new ArrivingBody(
         new FramedBody(
             client.connection().dataReader(),
@@ -343,14 +339,14 @@ final class Dispatcher {
       return read != null
           && whole.lengthBytes() == body.promisedBytes()
           && whole.lengthBytes() == whole.bytes().length
-          && !request.headers().contains(HeaderNames.CONTENT_ENCODING);
+          && request.headers().first(HeaderNames.CONTENT_ENCODING).isEmpty();
     }
   }
 
   /** Answers a request, unless it may come from a foreign web page. */
   private Reply answer(
       RequestHead request, WatchedClient client, Exchange arriving, RequestMemory memory) {
-    RequestHeaders headers = new RequestHeaders(request.headers());
+    RequestHeaders headers = request.headers();
     Optional<String> foreign;
     try {
       foreign =
@@ -360,17 +356,13 @@ final class Dispatcher {
     } catch (ProblemException e) {
       return RequestRefusals.problem(e.problem(), client.produces(), false);
     }
-    Reply reply =
-        RequestRefusals.forScripts(answer(request, headers, client, arriving, memory), headers);
+    Reply reply = RequestRefusals.forScripts(route(request, client, arriving, memory), headers);
     return foreign.isEmpty() ? reply : reply.with(CrossOrigin.headers(foreign.get(), headers));
   }
 
-  private Reply answer(
-      RequestHead request,
-      RequestHeaders headers,
-      WatchedClient client,
-      Exchange arriving,
-      RequestMemory memory) {
+  private Reply route(
+      RequestHead request, WatchedClient client, Exchange arriving, RequestMemory memory) {
+    RequestHeaders headers = request.headers();
     ArrivingBody body = arriving.body;
     BodyReader whole = arriving.whole;
     boolean produces = client.produces();
@@ -392,7 +384,7 @@ final class Dispatcher {
       }
       admit(found.route(), headers, client, arriving);
       Map<String, String> query = PercentEncoding.query(request.target().query());
-      Handling handling = handling(found.route(), request.headers(), body);
+      Handling handling = handling(found.route(), headers.all(), body);
       if (handling instanceof Handling.OfWhole(RequestHandler _, int maxBytes) && body.exists()) {
         whole.read(body, Math.min(maxBytes, mostBodyBytes));
       }
@@ -456,7 +448,7 @@ final class Dispatcher {
     }
     Media media = Media.of(headers.first(HeaderNames.CONTENT_TYPE).orElse(""), handlings.keySet());
     if (body.exists()) {
-      body.decode(Encodings.codingOf(headers));
+      body.decode(ArrivingBody.codingOf(headers));
     }
     return handlings.get(media);
   }

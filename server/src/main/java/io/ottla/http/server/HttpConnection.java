@@ -6,7 +6,7 @@ import io.helidon.webserver.spi.ServerConnection;
 import io.ottla.http.admission.AddressShares;
 import io.ottla.http.body.CountedInput;
 import io.ottla.http.head.HeadReader;
-import io.ottla.http.head.ProducingPath;
+import io.ottla.http.head.PercentEncoding;
 import io.ottla.http.head.RequestHead;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
@@ -16,6 +16,7 @@ import io.ottla.http.reply.SlowClients.WatchedClient;
 import java.io.UncheckedIOException;
 import java.net.SocketAddress;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -214,6 +215,40 @@ final class HttpConnection implements ServerConnection {
       }
     } else if (interrupt && thread != null) {
       thread.interrupt();
+    }
+  }
+
+  /**
+   * Recognizes requests that append events. Their failures have to say whether any event may have
+   * been appended.
+   */
+  private static final class ProducingPath {
+    private static final String METHOD = "POST ";
+    private static final String PATH = "/events";
+
+    private ProducingPath() {}
+
+    /**
+     * Returns whether a request with this first line appends events, even if the request is not
+     * well-formed. Each byte of the line is one character.
+     */
+    static boolean isIn(String line) {
+      if (!line.startsWith(METHOD)) {
+        return false;
+      }
+      if (line.startsWith(PATH, METHOD.length())) {
+        return true;
+      }
+      // The path is encoded or has a host before it, which is rare enough for a slower check.
+      String target = line.substring(METHOD.length()).toLowerCase(Locale.ROOT);
+      int scheme = target.indexOf("://");
+      int path = scheme < 0 ? 0 : Math.max(0, target.indexOf('/', scheme + 3));
+      int end = path;
+      while (end < target.length() && " ?".indexOf(target.charAt(end)) < 0) {
+        end++;
+      }
+      String decoded = PercentEncoding.decode(target.substring(path, end), false);
+      return decoded != null && decoded.startsWith(PATH);
     }
   }
 }

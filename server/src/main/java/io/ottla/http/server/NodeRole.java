@@ -7,7 +7,6 @@ import io.ottla.http.body.ArrivingBody;
 import io.ottla.http.body.CountedInput;
 import io.ottla.http.head.HostCheck;
 import io.ottla.http.head.RequestHead;
-import io.ottla.http.head.RequestHeaders;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.relay.Relay;
@@ -169,7 +168,7 @@ final class NodeRole {
     if (now == null || isStopping || CountedInput.isPassed(client.connection())) {
       throw new ProblemException(Relay.notLeading());
     }
-    hosts.check(request.host(), new RequestHeaders(request.headers()));
+    hosts.check(request.host(), request.headers());
     return now;
   }
 

@@ -2,7 +2,6 @@ package io.ottla.http.server;
 
 import io.ottla.http.head.PercentEncoding;
 import io.ottla.http.head.RequestHead;
-import io.ottla.http.head.RequestHeaders;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.request.Route;
@@ -64,10 +63,7 @@ public final class RouteTable {
   }
 
   private static boolean asksForPage(RequestHead request) {
-    return new RequestHeaders(request.headers())
-        .list("Accept")
-        .toLowerCase(Locale.ROOT)
-        .contains("text/html");
+    return request.headers().list("Accept").toLowerCase(Locale.ROOT).contains("text/html");
   }
 
   /**

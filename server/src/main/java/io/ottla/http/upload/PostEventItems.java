@@ -1,7 +1,6 @@
 package io.ottla.http.upload;
 
 import io.ottla.broker.answer.Refusal;
-import io.ottla.broker.append.Event;
 import io.ottla.broker.produce.ProduceStream;
 import io.ottla.broker.produce.ProduceStream.NumberedEvent;
 import io.ottla.http.form.JsonItems;
@@ -11,11 +10,9 @@ import io.ottla.http.problem.ProblemException;
 import io.ottla.http.reply.Reply;
 import io.ottla.http.request.Request;
 import io.ottla.http.request.RequestHandler;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * {@code POST /events} with a JSON array, as log shippers send it. Each element is an event, or the
@@ -67,7 +64,7 @@ public final class PostEventItems implements RequestHandler {
     List<NumberedEvent> piece = new ArrayList<>();
     long pieceBytes = 0;
     for (NumberedEvent event : events) {
-      long sizeBytes = sizeBytes(event.event());
+      long sizeBytes = event.event().sizeBytes();
       boolean full = pieceBytes + sizeBytes > PIECE_BYTES || piece.size() == PIECE_EVENTS;
       if (full && !piece.isEmpty()) {
         Optional<Refusal> refusal = stream.append(piece);
@@ -82,13 +79,5 @@ public final class PostEventItems implements RequestHandler {
     }
     Optional<Refusal> refusal = piece.isEmpty() ? Optional.empty() : stream.append(piece);
     return refusal.isPresent() ? refusal : stream.finish();
-  }
-
-  private static long sizeBytes(Event event) {
-    return sizeBytes(event.key()) + sizeBytes(event.value());
-  }
-
-  private static long sizeBytes(@Nullable ByteBuffer bytes) {
-    return bytes == null ? 0 : bytes.remaining();
   }
 }

@@ -6,7 +6,7 @@ import io.ottla.broker.membership.CoordinatedGroup;
 import io.ottla.groups.ConsumerMetadata;
 import io.ottla.groups.state.Group;
 import io.ottla.groups.state.Member;
-import io.ottla.groups.state.Ownership;
+import io.ottla.groups.state.Member.Ownership;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;

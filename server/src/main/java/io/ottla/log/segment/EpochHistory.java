@@ -83,4 +83,7 @@ public record EpochHistory(List<EpochStart> epochs) {
     shorter.set(0, new EpochStart(shorter.getFirst().epoch(), startOffset));
     return new EpochHistory(shorter);
   }
+
+  /** A leader epoch and the first offset that it appended. Immutable. */
+  public record EpochStart(int epoch, long startOffset) {}
 }

@@ -3,6 +3,7 @@ package io.ottla.access.right;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.access.right.Rights.Role;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

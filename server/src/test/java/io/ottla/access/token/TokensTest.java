@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ottla.access.caller.Principal;
 import io.ottla.access.right.Grant;
 import io.ottla.access.right.Rights;
-import io.ottla.access.right.Role;
+import io.ottla.access.right.Rights.Role;
 import io.ottla.access.token.Tokens.Created;
 import io.ottla.disk.SystemDisk;
 import java.io.IOException;

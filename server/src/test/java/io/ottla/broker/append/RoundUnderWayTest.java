@@ -2,6 +2,7 @@ package io.ottla.broker.append;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.broker.append.Accumulator.RoundUnderWay;
 import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

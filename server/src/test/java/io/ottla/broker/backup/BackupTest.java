@@ -13,7 +13,7 @@ import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.backup.BackupScene.At;
 import io.ottla.broker.host.Cluster;
 import io.ottla.broker.membership.GroupOffsets;
-import io.ottla.broker.produce.ProduceRequest;
+import io.ottla.broker.produce.ProduceEvents.ProduceRequest;
 import io.ottla.broker.produce.ProducerSequence;
 import io.ottla.broker.store.DataCommand;
 import io.ottla.groups.classic.ClassicRequest.CommittedPartition;

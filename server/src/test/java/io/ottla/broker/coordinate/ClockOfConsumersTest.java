@@ -10,7 +10,7 @@ import io.ottla.broker.consumer.DescribeConsumerGroups;
 import io.ottla.broker.consumer.GroupDescription;
 import io.ottla.broker.host.TestDeployment;
 import io.ottla.broker.serve.ServingCluster;
-import io.ottla.broker.time.TimeSource;
+import io.ottla.broker.time.GuardedClock.TimeSource;
 import io.ottla.groups.state.GroupView;
 import io.ottla.groups.state.Member;
 import io.ottla.groups.state.StartFrom;

@@ -13,7 +13,7 @@ import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.coordinate.Consuming.Poll;
 import io.ottla.broker.offset.CommitRequest;
 import io.ottla.broker.offset.CommitResult;
-import io.ottla.broker.poll.PollResult;
+import io.ottla.broker.poll.PollEvents.PollResult;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.store.DataCommand;
 import java.io.IOException;

@@ -2,6 +2,7 @@ package io.ottla.broker.coordinate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.broker.coordinate.DecidedRound.DecidedRecords;
 import io.ottla.groups.state.CommittedOffset;
 import io.ottla.groups.state.GroupRecord;
 import io.ottla.groups.state.TopicPartition;

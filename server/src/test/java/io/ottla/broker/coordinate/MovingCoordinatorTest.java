@@ -11,7 +11,7 @@ import io.ottla.broker.consumer.Consumers;
 import io.ottla.broker.coordinate.Consuming.Poll;
 import io.ottla.broker.coordinate.FaultyDirectory.Fault;
 import io.ottla.broker.host.TestDeployment;
-import io.ottla.broker.poll.PollResult;
+import io.ottla.broker.poll.PollEvents.PollResult;
 import io.ottla.broker.poll.WaitingClient;
 import io.ottla.broker.stream.EventStream;
 import io.ottla.groups.state.StartFrom;

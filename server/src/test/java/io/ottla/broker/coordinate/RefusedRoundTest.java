@@ -14,7 +14,7 @@ import io.ottla.broker.coordinate.FaultyDirectory.Fault;
 import io.ottla.broker.host.TestDeployment;
 import io.ottla.broker.offset.CommitRequest;
 import io.ottla.broker.offset.CommitResult;
-import io.ottla.broker.poll.PollResult;
+import io.ottla.broker.poll.PollEvents.PollResult;
 import io.ottla.broker.stream.EventStream;
 import java.io.IOException;
 import java.nio.file.Path;

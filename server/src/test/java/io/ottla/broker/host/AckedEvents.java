@@ -6,9 +6,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.broker.append.Event;
 import io.ottla.broker.produce.ProduceEvents;
-import io.ottla.broker.produce.ProduceRequest;
-import io.ottla.broker.produce.ProduceResult;
-import io.ottla.broker.produce.ProduceResult.EventResult.Committed;
+import io.ottla.broker.produce.ProduceEvents.ProduceRequest;
+import io.ottla.broker.produce.ProduceEvents.ProduceResult;
+import io.ottla.broker.produce.ProduceEvents.ProduceResult.EventResult.Committed;
 import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.store.PartitionRead;
 import io.ottla.broker.store.PartitionReader;

@@ -9,7 +9,7 @@ import io.ottla.broker.store.PartitionStore;
 import io.ottla.disk.Disk;
 import io.ottla.disk.ForgetfulDisk;
 import io.ottla.log.segment.OpenFiles;
-import io.ottla.metadata.BrokerIdentity;
+import io.ottla.metadata.ClusterIdentity.BrokerIdentity;
 import io.ottla.metadata.ClusterMetadata;
 import io.ottla.replication.network.RaftBrokerConfig;
 import java.io.IOException;

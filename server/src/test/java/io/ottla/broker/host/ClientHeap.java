@@ -11,7 +11,7 @@ import io.ottla.broker.consumer.ConsumerSettings;
 import io.ottla.broker.consumer.Consumers;
 import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.produce.ProduceEvents;
-import io.ottla.broker.produce.ProduceRequest;
+import io.ottla.broker.produce.ProduceEvents.ProduceRequest;
 import io.ottla.broker.produce.ProducerSequence;
 import io.ottla.broker.produce.RegisterProducer;
 import io.ottla.disk.SystemDisk;

@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.broker.administer.Topics;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.produce.ProduceEvents;
-import io.ottla.broker.produce.ProduceRequest;
+import io.ottla.broker.produce.ProduceEvents.ProduceRequest;
 import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.store.LedReplica;
 import io.ottla.broker.store.PartitionId;

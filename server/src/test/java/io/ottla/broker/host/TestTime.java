@@ -1,6 +1,6 @@
 package io.ottla.broker.host;
 
-import io.ottla.broker.time.TimeSource;
+import io.ottla.broker.time.GuardedClock.TimeSource;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.broker.port.KafkaPorts;
 import io.ottla.broker.time.GuardedClock;
-import io.ottla.broker.time.TimeSource;
+import io.ottla.broker.time.GuardedClock.TimeSource;
 import io.ottla.disk.Disk;
 import io.ottla.disk.ForgetfulDisk;
 import io.ottla.disk.ForgetfulDisk.PowerCutException;
-import io.ottla.metadata.BrokerIdentity;
 import io.ottla.metadata.ClusterIdentity;
+import io.ottla.metadata.ClusterIdentity.BrokerIdentity;
 import io.ottla.replication.group.GroupSpec;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package io.ottla.broker.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.broker.time.GuardedClock;
-import io.ottla.broker.time.TimeSource;
+import io.ottla.broker.time.GuardedClock.TimeSource;
 import io.ottla.disk.Disk;
 import io.ottla.disk.DiskFile;
 import io.ottla.disk.ForgetfulDisk;

@@ -3,8 +3,8 @@ package io.ottla.broker.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.disk.SystemDisk;
-import io.ottla.metadata.BrokerIdentity;
 import io.ottla.metadata.ClusterIdentity;
+import io.ottla.metadata.ClusterIdentity.BrokerIdentity;
 import io.ottla.replication.group.ReplicationSettings;
 import io.ottla.testkit.FreePorts;
 import java.io.IOException;

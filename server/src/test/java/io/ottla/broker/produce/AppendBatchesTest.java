@@ -6,6 +6,7 @@ import io.ottla.broker.host.Cluster;
 import io.ottla.broker.host.TestDeployment;
 import io.ottla.broker.host.TestTime;
 import io.ottla.broker.produce.AppendBatches.Batch;
+import io.ottla.broker.produce.ProduceEvents.ProduceCounts;
 import io.ottla.broker.store.KafkaBatches;
 import io.ottla.broker.store.Outcome;
 import io.ottla.broker.store.Outcome.Appended;

@@ -2,6 +2,7 @@ package io.ottla.broker.time;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.broker.time.GuardedClock.TimeSource;
 import io.ottla.disk.SystemDisk;
 import java.io.IOException;
 import java.nio.file.Files;

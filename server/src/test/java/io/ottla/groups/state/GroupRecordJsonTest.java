@@ -4,6 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.groups.state.GroupHeader.GroupTopic;
+import io.ottla.groups.state.Member.Ownership;
+import io.ottla.groups.state.Member.Subscription;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;

@@ -10,7 +10,7 @@ import io.ottla.access.certificate.TestCertificates;
 import io.ottla.access.certificate.TlsFiles;
 import io.ottla.access.certificate.TlsIdentity;
 import io.ottla.access.right.Rights;
-import io.ottla.access.right.Role;
+import io.ottla.access.right.Rights.Role;
 import io.ottla.access.token.TokenFile;
 import io.ottla.access.token.TokenWatch;
 import io.ottla.access.token.Tokens;

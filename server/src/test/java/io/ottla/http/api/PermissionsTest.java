@@ -7,7 +7,7 @@ import io.ottla.access.caller.Entrance;
 import io.ottla.access.caller.RateLimits;
 import io.ottla.access.right.Grant;
 import io.ottla.access.right.Rights;
-import io.ottla.access.right.Role;
+import io.ottla.access.right.Rights.Role;
 import io.ottla.access.token.TokenFile;
 import io.ottla.access.token.TokenWatch;
 import io.ottla.access.token.Tokens;

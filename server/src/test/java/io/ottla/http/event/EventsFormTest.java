@@ -3,6 +3,7 @@ package io.ottla.http.event;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.http.event.EventsQuery.EventsForm;
 import io.ottla.http.form.Fields;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.problem.ProblemException;

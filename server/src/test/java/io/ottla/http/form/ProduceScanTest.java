@@ -2,6 +2,7 @@ package io.ottla.http.form;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.http.form.ProduceBody.ProduceFields;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.Utf8;

@@ -29,7 +29,7 @@ import io.ottla.broker.offset.CommitResult.Committed;
 import io.ottla.broker.offset.OffsetsResult;
 import io.ottla.broker.offset.OffsetsResult.PartitionProgress;
 import io.ottla.broker.offset.SeekResult;
-import io.ottla.broker.poll.PollResult.NamedPartition;
+import io.ottla.broker.poll.PollEvents.PollResult.NamedPartition;
 import io.ottla.broker.produce.DescribeProducers.Registered;
 import io.ottla.groups.state.StartFrom;
 import io.ottla.http.head.RequestHeaders;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.ottla.access.right.Rights;
-import io.ottla.access.right.Role;
+import io.ottla.access.right.Rights.Role;
 import io.ottla.access.token.Agreement.NotAgreedException;
 import io.ottla.access.token.Token;
 import io.ottla.access.token.TokenFile;

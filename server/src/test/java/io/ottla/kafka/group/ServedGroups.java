@@ -11,7 +11,7 @@ import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.host.BrokerSettings;
 import io.ottla.broker.host.Deployment;
 import io.ottla.broker.port.KafkaPorts;
-import io.ottla.broker.produce.ProduceRequest;
+import io.ottla.broker.produce.ProduceEvents.ProduceRequest;
 import io.ottla.broker.serve.BrokerEndpoint;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.disk.SystemDisk;

@@ -10,7 +10,7 @@ import io.ottla.broker.answer.Answer;
 import io.ottla.broker.append.Event;
 import io.ottla.broker.host.BrokerSettings;
 import io.ottla.broker.host.Deployment;
-import io.ottla.broker.produce.ProduceRequest;
+import io.ottla.broker.produce.ProduceEvents.ProduceRequest;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.store.PartitionRead;
 import io.ottla.broker.store.PartitionReader;

@@ -3,6 +3,7 @@ package io.ottla.log.segment;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.log.segment.EpochHistory.End;
+import io.ottla.log.segment.EpochHistory.EpochStart;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

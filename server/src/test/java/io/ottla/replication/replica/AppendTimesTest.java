@@ -2,6 +2,7 @@ package io.ottla.replication.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.replication.replica.GroupReplica.AppendTimes;
 import java.time.Instant;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
