@@ -17,6 +17,7 @@
     <module>engine</module>
     <module>console</module>
     <module>server</module>
+    <module>server-tests</module>
     <module>client</module>
     <module>trial</module>
     <module>cli</module>
@@ -94,7 +95,7 @@
       <dependency><groupId>io.ottla</groupId><artifactId>ottla-trial</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.ottla</groupId><artifactId>ottla-cli</artifactId><version>${project.version}</version></dependency>
 
-      <!-- The module `engine` has the classes of ratis-common, but for one. -->
+      <!-- The module `engine` has the classes of ratis-common, but for two. -->
       <dependency>
         <groupId>org.apache.ratis</groupId>
         <artifactId>ratis-server</artifactId>

@@ -70,4 +70,17 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- Some seeded bugs are convicted by tests of the server, so those are built first. -->
+      <id>full</id>
+      <dependencies>
+        <dependency>
+          <groupId>io.ottla</groupId><artifactId>ottla-server-tests</artifactId><version>${project.version}</version>
+          <type>pom</type><scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

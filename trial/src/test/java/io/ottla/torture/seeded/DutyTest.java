@@ -58,7 +58,7 @@ record DutyTest(Path checkout, String test) {
   }
 
   private String classPath() {
-    return checkout.resolve("server/target/test-classes")
+    return checkout.resolve("server-tests/target/test-classes")
         + File.pathSeparator
         + System.getProperty("java.class.path");
   }
