@@ -72,7 +72,8 @@
     <!-- Loading and compiling classes cause no full collection. Only Linux knows the flag for huge pages. `.mvn/jvm.config` is alike. -->
     <test.memory.flags>-XX:MetaspaceSize=128m -XX:ReservedCodeCacheSize=240m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</test.memory.flags>
     <!-- Tests' JVMs live for minutes at most: the quick compiler leaves the processors to the tests. -->
-    <test.jvm.flags>${jvm.flags} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms768m -Xmx768m ${test.memory.flags}</test.jvm.flags>
+    <test.jvm.flags>${jvm.flags} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms768m -Xmx768m ${test.memory.flags} -Dottla.full=${ottla.full}</test.jvm.flags>
+    <ottla.full>false</ottla.full>
     <!-- Only `mvn verify -Pfull` runs these, as together they take as long as all the others. `-Dtest` and `-Dit.test` run whatever they name. -->
     <slow.tests>
       **/RecoveryModelTest.java, **/GroupRecoveryTest.java, **/LostDirectoriesTest.java, **/PowerCutTest.java,
@@ -407,6 +408,7 @@
       <id>full</id>
       <properties>
         <slow.tests>none</slow.tests>
+        <ottla.full>true</ottla.full>
       </properties>
     </profile>
     <profile>

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.groups.state.Group;
 import io.ottla.groups.state.TopicPartition;
+import io.ottla.testkit.Effort;
 import io.ottla.testkit.Seeds;
 import java.util.HashMap;
 import java.util.IntSummaryStatistics;
@@ -56,18 +57,19 @@ class AssignorTest {
   }
 
   @Test
-  void aThousandMembersComeAndGoInReasonableTime() {
+  void manyMembersComeAndGo() {
+    int members = Effort.of(300, 1_100);
     World world = new World().topic("liked", 100);
-    for (int i = 0; i < 1_000; i++) {
+    for (int i = 0; i < members; i++) {
       world.granted(
           world.coordinator.join(
               new GroupRequest.Join("g", "m" + i, World.to("liked")), world, world.nowMs));
     }
-    for (int i = 0; i < 900; i++) {
+    for (int i = 0; i < members - 100; i++) {
       world.granted(world.coordinator.leave(new GroupRequest.Leave("g", "m" + i), world));
     }
     for (int round = 0; round < 3; round++) {
-      for (int i = 900; i < 1_000; i++) {
+      for (int i = members - 100; i < members; i++) {
         world.poll(World.polling("g", "m" + i), 0);
       }
     }

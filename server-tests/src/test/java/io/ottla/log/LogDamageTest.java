@@ -12,6 +12,7 @@ import io.ottla.log.segment.OpenFiles;
 import io.ottla.log.segment.ReadResult;
 import io.ottla.log.segment.SegmentNames;
 import io.ottla.log.segment.SegmentSummary;
+import io.ottla.testkit.Effort;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -135,10 +136,14 @@ class LogDamageTest {
 
   @Test
   void noFlippedBitOfASegmentIsEverServed() throws IOException {
-    for (long base : new long[] {0, checkpoint.segments().getLast().baseOffset()}) {
+    for (long base :
+        new long[] {
+          0, checkpoint.segments().get(1).baseOffset(), checkpoint.segments().getLast().baseOffset()
+        }) {
       Path path = logFile(base);
       byte[] whole = disk.readAll(path);
-      for (int bit = 0; bit < whole.length * 8; bit++) {
+      // Steps of seven reach each byte, and each place in a byte.
+      for (int bit = 0; bit < whole.length * 8; bit += Effort.of(7, 1)) {
         Logs.overwrite(disk, path, flipped(whole, bit));
         int refused = 0;
         try (PartitionLog log = restore()) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.log.batch.Compression;
 import io.ottla.replication.group.Entry;
+import io.ottla.testkit.Effort;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -229,7 +230,7 @@ class ClusterMetadataTest {
   @Test
   void manyConsumersAreAllThereAfterARestore() throws IOException {
     initialize(0, 3);
-    int count = 100_000;
+    int count = Effort.of(10_000, 150_000);
 
     for (int i = 0; i < count; i++) {
       apply(new MetadataCommand.RegisterConsumer(Optional.empty()));

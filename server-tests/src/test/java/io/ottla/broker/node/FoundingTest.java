@@ -7,6 +7,7 @@ import io.ottla.broker.identity.NodeFile;
 import io.ottla.broker.identity.NodeFiles;
 import io.ottla.disk.ForgetfulDisk;
 import io.ottla.replication.group.ReplicationSettings;
+import io.ottla.testkit.Effort;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -117,7 +118,7 @@ class FoundingTest {
 
   @Test
   void whateverTheOrderAllNodesEndInOneDeployment() throws IOException {
-    for (int run = 1; run <= 200; run++) {
+    for (int run = 1; run <= Effort.of(30, 400); run++) {
       SplittableRandom random = new SplittableRandom(run);
       nodes.clear();
       for (String address : JOIN) {

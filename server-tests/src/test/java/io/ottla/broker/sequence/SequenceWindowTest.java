@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.broker.sequence.ProducerClaim.Mark;
+import io.ottla.testkit.Effort;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -49,7 +50,7 @@ class SequenceWindowTest {
 
   @Test
   void itRemembersTheLastSequencesInWhateverOrderTheyCome() throws IOException {
-    for (int history = 0; history < 8; history++) {
+    for (int history = 0; history < Effort.of(3, 16); history++) {
       SequenceWindow window = new SequenceWindow(memory);
       Model model = new Model();
       long newest = 0;

@@ -15,6 +15,7 @@ import io.ottla.log.segment.OpenFiles;
 import io.ottla.log.segment.SegmentSummary;
 import io.ottla.replication.group.Entry;
 import io.ottla.replication.group.ReplicatedState.Capture;
+import io.ottla.testkit.Effort;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -33,7 +34,7 @@ import org.junit.jupiter.api.Test;
  */
 class PartitionStoreCrashTest {
   private static final Path BROKER = Path.of("/data/c1/broker-1");
-  private static final int HISTORIES = 40;
+  private static final int HISTORIES = Effort.of(20, 80);
   private static final int STEPS = 150;
 
   @Test

@@ -25,6 +25,7 @@ import io.ottla.log.batch.RecordBatch;
 import io.ottla.log.batch.RecordBatches;
 import io.ottla.log.batch.StoredRecord;
 import io.ottla.metadata.Topic;
+import io.ottla.testkit.Effort;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -172,7 +173,7 @@ class RottenBytesTest {
     try (var deployment = open(3)) {
       publish(deployment, 20);
       awaitReplicas(deployment);
-      for (int round = 0; round < 40; round++) {
+      for (int round = 0; round < Effort.of(10, 60); round++) {
         int damaged = 1 + random.nextInt(3);
         String what = damage(random, file(damaged));
         publish(deployment, 2);

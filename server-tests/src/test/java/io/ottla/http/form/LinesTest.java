@@ -11,6 +11,7 @@ import io.ottla.http.json.Json;
 import io.ottla.http.json.KeyPointer;
 import io.ottla.http.json.RandomJson;
 import io.ottla.http.json.Utf8;
+import io.ottla.testkit.Effort;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +30,7 @@ import tools.jackson.databind.ObjectMapper;
 /** Lines as events and as values, against Jackson. */
 class LinesTest {
   private static final EventLine PARSER = new EventLine();
-  private static final int LINES = 4_000;
+  private static final int LINES = Effort.of(1_000, 8_000);
   private static final ObjectMapper MAPPER = new ObjectMapper();
   private static final String PARTS = "{}[]\",:.-+e019 \t\\/ubnrtlsf\u0001\u007fé€";
 
