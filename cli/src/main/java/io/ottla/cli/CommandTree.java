@@ -3,36 +3,19 @@ package io.ottla.cli;
 import io.ottla.cli.backup.BackupCommand;
 import io.ottla.cli.backup.BackupVerify;
 import io.ottla.cli.backup.RestoreCommand;
-import io.ottla.cli.cluster.BrokerStart;
-import io.ottla.cli.cluster.BrokerStop;
-import io.ottla.cli.cluster.ClusterAlter;
-import io.ottla.cli.cluster.ClusterCreate;
-import io.ottla.cli.cluster.ClusterDelete;
-import io.ottla.cli.cluster.ClusterDescribe;
-import io.ottla.cli.cluster.ClusterList;
+import io.ottla.cli.cluster.BrokerCommands;
+import io.ottla.cli.cluster.ClusterCommands;
 import io.ottla.cli.consume.ConsumeCommand;
-import io.ottla.cli.group.GroupDelete;
-import io.ottla.cli.group.GroupDescribe;
-import io.ottla.cli.group.GroupList;
-import io.ottla.cli.node.NodeList;
-import io.ottla.cli.node.NodeReplace;
-import io.ottla.cli.offset.OffsetCommit;
-import io.ottla.cli.offset.OffsetReset;
-import io.ottla.cli.offset.OffsetShow;
+import io.ottla.cli.group.GroupCommands;
+import io.ottla.cli.node.NodeCommands;
+import io.ottla.cli.offset.OffsetCommands;
 import io.ottla.cli.produce.ProduceCommand;
 import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ErrorLines;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.token.CertsCommand;
-import io.ottla.cli.token.TokenCreate;
-import io.ottla.cli.token.TokenList;
-import io.ottla.cli.token.TokenRevoke;
-import io.ottla.cli.topic.TopicAlter;
-import io.ottla.cli.topic.TopicCreate;
-import io.ottla.cli.topic.TopicDelete;
-import io.ottla.cli.topic.TopicDeleteEvents;
-import io.ottla.cli.topic.TopicDescribe;
-import io.ottla.cli.topic.TopicList;
+import io.ottla.cli.token.TokenCommands;
+import io.ottla.cli.topic.TopicCommands;
 import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -79,46 +62,15 @@ final class CommandTree {
 
   private static CommandLine command(String name, Console c) {
     return switch (name) {
-      case "cluster" ->
-          noun(
-              "Makes, shows, changes and deletes clusters.",
-              new ClusterCreate(c),
-              new ClusterList(c),
-              new ClusterDescribe(c),
-              new ClusterAlter(c),
-              new ClusterDelete(c));
-      case "topic" ->
-          noun(
-              "Makes, shows, changes and deletes topics.",
-              new TopicCreate(c),
-              new TopicList(c),
-              new TopicDescribe(c),
-              new TopicAlter(c),
-              new TopicDelete(c),
-              new TopicDeleteEvents(c));
+      case "cluster" -> noun("Makes, shows, changes and deletes clusters.", ClusterCommands.on(c));
+      case "topic" -> noun("Makes, shows, changes and deletes topics.", TopicCommands.on(c));
       case "produce" -> new CommandLine(new ProduceCommand(c));
       case "consume" -> new CommandLine(new ConsumeCommand(c));
-      case "offset" ->
-          noun(
-              "Shows and changes how far groups are.",
-              new OffsetShow(c),
-              new OffsetCommit(c),
-              new OffsetReset(c));
-      case "group" ->
-          noun(
-              "Shows and deletes consumer groups.",
-              new GroupList(c),
-              new GroupDescribe(c),
-              new GroupDelete(c));
-      case "broker" -> noun("Stops and starts brokers.", new BrokerStop(c), new BrokerStart(c));
-      case "node" ->
-          noun("Shows the nodes, and replaces lost ones.", new NodeList(c), new NodeReplace(c));
-      case "token" ->
-          noun(
-              "Makes, shows and revokes tokens.",
-              new TokenCreate(c),
-              new TokenList(c),
-              new TokenRevoke(c));
+      case "offset" -> noun("Shows and changes how far groups are.", OffsetCommands.on(c));
+      case "group" -> noun("Shows and deletes consumer groups.", GroupCommands.on(c));
+      case "broker" -> noun("Stops and starts brokers.", BrokerCommands.on(c));
+      case "node" -> noun("Shows the nodes, and replaces lost ones.", NodeCommands.on(c));
+      case "token" -> noun("Makes, shows and revokes tokens.", TokenCommands.on(c));
       case "certs" -> new CommandLine(new CertsCommand(c));
       case "backup" -> new CommandLine(new BackupCommand(c)).addSubcommand(new BackupVerify(c));
       case "restore" -> new CommandLine(new RestoreCommand(c));
@@ -128,7 +80,7 @@ final class CommandTree {
     };
   }
 
-  private static CommandLine noun(String description, Object... verbs) {
+  private static CommandLine noun(String description, List<Object> verbs) {
     CommandSpec spec = CommandSpec.create().mixinStandardHelpOptions(true);
     spec.usageMessage().description(description);
     CommandLine noun = new CommandLine(spec);

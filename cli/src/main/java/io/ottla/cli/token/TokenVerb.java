@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** A command on tokens: of a running server, or of a file if one is named. */
-abstract class TokenCommand extends ServerCommand {
+abstract class TokenVerb extends ServerCommand {
   @Option(
       names = "--tokens",
       paramLabel = "FILE",
@@ -18,7 +18,7 @@ abstract class TokenCommand extends ServerCommand {
       })
   private @Nullable Path file;
 
-  TokenCommand(Console console) {
+  TokenVerb(Console console) {
     super(console);
   }
 
