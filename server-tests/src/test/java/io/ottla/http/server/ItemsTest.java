@@ -122,4 +122,13 @@ class ItemsTest {
     assertThat(reply.status()).isEqualTo(503);
     assertThat(reply.body().toString()).contains("\"appended\":\"unknown\"", "\"count\":4");
   }
+
+  @Test
+  void headersCountForTheSizeOfAPiece() throws Exception {
+    String event = "{\"value\":1,\"headers\":{\"h\":\"" + "x".repeat(400_000) + "\"}}";
+
+    post(Map.of("topic", "t"), "[" + String.join(",", event, event, event) + "]");
+
+    assertThat(stream.pieces).containsExactly(2, 1);
+  }
 }

@@ -260,6 +260,22 @@ class RebuildPowerCutTest {
     }
   }
 
+  /** The rest of the list names the directory above, which has the files of all groups. */
+  @Test
+  void aListOfDirectoriesThatLostItsEndRemovesNothing() throws IOException {
+    ForgetfulDisk disk = lagging();
+    ReplicaRebuild rebuild = new ReplicaRebuild(disk, FILES, _ -> {});
+    rebuild.copy(new Source(disk, COPIED), FileCheck.NONE, () -> false);
+    rebuild.complete(OWNED, 2, "self");
+    try (DiskFile file = disk.open(FILES.rebuild().resolve("ready"), OpenMode.READ_WRITE)) {
+      file.truncate("registers".length());
+    }
+
+    assertThat(rebuild.finish()).isFalse();
+
+    assertThat(disk.sizeBytes(BROKER.resolve(STATE))).isEqualTo(50);
+  }
+
   @Test
   void aDamagedVoteIsReplacedByOneThatCannotBeGivenAgain() throws IOException {
     for (String meta : List.of("", "term=x\nvotedFor=other\n", "votedFor=other\n")) {
