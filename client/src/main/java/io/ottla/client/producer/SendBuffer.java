@@ -24,6 +24,9 @@ final class SendBuffer {
   /** The server accepts 100,000 headers in a request. The limit of bytes bounds the events. */
   private static final int MAX_HEADERS = 50_000;
 
+  /** The server accepts this many events with ids in a request. */
+  private static final int MAX_IDS = 20_000;
+
   private final ProducerConfig config;
   private final Consumer<String> startSender;
   private final Map<String, TopicQueue> queues = new HashMap<>();
@@ -75,7 +78,8 @@ final class SendBuffer {
 
   /**
    * Lingers, and takes the records of the topic's next request. Either none of them has an id, or
-   * all have different ids. The server refuses a mix, and names a refused record by its id.
+   * all have different ids. The server takes no ids in a numbered request, and names a refused
+   * record by its id.
    */
   synchronized List<Pending> take(String topic) {
     TopicQueue queue = queues.get(topic);
@@ -97,7 +101,8 @@ final class SendBuffer {
       bytes += next.sizeBytes();
       headers += next.headers;
       boolean matches = next.id == null ? first.id == null : first.id != null && ids.add(next.id);
-      boolean fits = bytes <= config.maxRequestSize && headers <= MAX_HEADERS;
+      boolean fits =
+          bytes <= config.maxRequestSize && headers <= MAX_HEADERS && ids.size() <= MAX_IDS;
       if (!batch.isEmpty() && !(matches && fits)) {
         break;
       }

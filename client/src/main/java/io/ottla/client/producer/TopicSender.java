@@ -247,7 +247,6 @@ final class TopicSender {
     }
 
     private void refused(List<Pending> share, OttlaException failure) {
-
       Object reusedId = failure.code().equals("id_reused") ? failure.attributes().get("id") : null;
       for (Pending record : share) {
         record.maybeAppended |= !appendedNothing(failure);

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -743,6 +744,28 @@ class OttlaProducerTest {
         .hasSize(2)
         .containsOnly(server.received(EVENTS).get(0).raw());
     assertThat(server.received("POST /producer")).isEmpty();
+  }
+
+  @Test
+  void aRequestHasNoMoreIdsThanTheServerTakes() {
+    List<Integer> sizes = new CopyOnWriteArrayList<>();
+    server.script(
+        EVENTS,
+        (request, number) -> {
+          int size = ((List<?>) request.json().get("events")).size();
+          sizes.add(size);
+          return Reply.of(201, Map.of("events", Collections.nCopies(size, Map.of("offset", 0))));
+        });
+    open(config().linger(LONG));
+
+    List<CompletableFuture<RecordMetadata>> sent = new ArrayList<>();
+    for (int id = 0; id <= 20_000; id++) {
+      sent.add(producer.send(ProducerRecord.ofJson("t", null, "1").withId("" + id)));
+    }
+    producer.flush();
+
+    assertThat(sizes).containsExactly(20_000, 1);
+    assertThat(sent).noneMatch(CompletableFuture::isCompletedExceptionally);
   }
 
   @Test
