@@ -68,6 +68,7 @@ class StoreIdsTest {
       switch (random.nextInt(200)) {
         case 0 -> restarting.restart();
         case 1 -> restarting.checkpoint();
+        case 2 -> restarting.cutPower(random);
         default -> {}
       }
       int partition = random.nextInt(1 + random.nextInt(PARTITIONS));
@@ -125,6 +126,17 @@ class StoreIdsTest {
 
     assertThat(steady.memory.heldBytes()).isZero();
     assertThat(append(0, 1).appended()).isEqualTo(new Outcome.Appended(1));
+  }
+
+  @Test
+  void aClockThatGoesBackForgetsNoId() throws IOException {
+    append(0, 1);
+    nowMs -= 3 * StoreIds.WINDOW_MS;
+    append(0, 2);
+    assertThat(append(0, 1, 2).known()).containsOnlyKeys(0, 1);
+
+    nowMs += 3 * StoreIds.WINDOW_MS;
+    assertThat(append(0, 1, 2).known()).containsOnlyKeys(0, 1);
   }
 
   @Test
@@ -213,6 +225,12 @@ class StoreIdsTest {
       checkpoint = capture.state();
       checkpointIndex = journal.size();
       return checkpoint;
+    }
+
+    void cutPower(Random random) throws IOException {
+      disk.powerCut(random);
+      store = null;
+      restart();
     }
 
     void restart() throws IOException {

@@ -10,7 +10,9 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -176,6 +178,11 @@ class EventIdsTest {
       assertThat(HexFormat.of().formatHex(tar))
           .containsOnlyOnce("e15538e7db96db6659086ecf6b34f721");
       publish("{'id':'later'}").ok(201);
+      byte[] rotten = tar.clone();
+      rotten[HexFormat.of().formatHex(tar).indexOf("e15538e7db96db66") / 2] ^= 1;
+      assertThat(
+              api.post("/restore?as=rotten", rotten, "Content-Type", "application/x-tar").status())
+          .isBetween(400, 422);
       topic += "-restored";
       api.post("/restore?as=" + topic, tar, "Content-Type", "application/x-tar").ok(201);
     }
@@ -214,6 +221,28 @@ class EventIdsTest {
       assertThat(api.get("/events?partition=0&offset=0&topic=" + topic).ok(200).get("events"))
           .extracting(event -> event.get("value").asInt())
           .isEqualTo(IntStream.range(0, 120).boxed().toList());
+    }
+  }
+
+  @Test
+  void idsOutliveTheLeadingNode(@TempDir Path directory) throws Exception {
+    Map<Integer, Long> offsets = new HashMap<>();
+    InstantSource clock = InstantSource.system();
+    try (ServedNodes nodes = ServedNodes.found(directory, clock, clock, clock)) {
+      nodes.createCluster("c1");
+      int leading = nodes.leading();
+      api = nodes.api(leading % 3 + 1);
+      assertThat(api.get("/cluster/c1").ok(200).get("durability").asString())
+          .isEqualTo("survives the loss of one node with its disk");
+      create("'partitions':1");
+      publishUpTo(20, 5, offsets);
+
+      nodes.stop(leading);
+      publishUpTo(40, 8, offsets);
+
+      assertThat(offsets)
+          .hasSize(40)
+          .allSatisfy((number, offset) -> assertThat(offset).isEqualTo((long) number));
     }
   }
 
