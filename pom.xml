@@ -6,7 +6,7 @@
 
   <groupId>io.ottla</groupId>
   <artifactId>ottla</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>1.0.0-rc.1</version>
   <packaging>pom</packaging>
   <name>Ottla</name>
   <description>A replicated, partitioned log that is spoken to over plain HTTP.</description>
