@@ -45,6 +45,7 @@ class StoreIdsTest {
 
   @BeforeEach
   void createPartitions() throws IOException {
+    restarting.disk.createDirectoriesDurably(Path.of("/broker")); // as a real broker does
     steady.restart();
     restarting.restart();
     for (int partition = 0; partition < PARTITIONS; partition++) {
