@@ -52,6 +52,7 @@
     <assertj.version>3.27.7</assertj.version>
     <bytebuddy.version>1.18.3</bytebuddy.version>
     <snakeyaml.version>2.7</snakeyaml.version>
+    <standardwebhooks.version>1.3.0</standardwebhooks.version>
     <awaitility.version>4.3.0</awaitility.version>
     <playwright.version>1.64.0</playwright.version>
     <axe-core.version>4.11.0</axe-core.version>
@@ -156,6 +157,7 @@
       <dependency><groupId>com.networknt</groupId><artifactId>json-schema-validator</artifactId><version>${json-schema-validator.version}</version></dependency>
       <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>${assertj.version}</version></dependency>
       <dependency><groupId>org.yaml</groupId><artifactId>snakeyaml</artifactId><version>${snakeyaml.version}</version></dependency>
+      <dependency><groupId>com.standardwebhooks</groupId><artifactId>standardwebhooks</artifactId><version>${standardwebhooks.version}</version></dependency>
       <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>${awaitility.version}</version></dependency>
       <dependency><groupId>com.microsoft.playwright</groupId><artifactId>playwright</artifactId><version>${playwright.version}</version></dependency>
       <dependency><groupId>com.microsoft.playwright</groupId><artifactId>driver-bundle</artifactId><version>${playwright.version}</version></dependency>

@@ -183,6 +183,24 @@ groups:
           summary: Group {{ $labels.group }} has not committed events of topic {{ $labels.topic }} that are {{ $value | humanizeDuration }} old.
           description: Look whether its consumers run and commit (GET /group/{{ $labels.group }}). Delete the group if nobody uses it any more.
 
+      - alert: OttlaQueueIsLate
+        expr: ottla_queue_oldest_seconds > 900
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Queue {{ $labels.queue }} has an unfinished event that is {{ $value | humanizeDuration }} old.
+          description: GET /queue/{{ $labels.queue }} says whether it is paused or failing. Look whether its workers run, and add more if they are busy.
+
+      - alert: OttlaDeadLetters
+        expr: ottla_queue_events{state="dead"} > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Queue {{ $labels.queue }} has {{ $value }} dead letters.
+          description: Read their reasons (GET /queue/{{ $labels.queue }}/dead). Redrive or discard them before retention removes them.
+
       - alert: OttlaCertificateEndsSoon
         expr: ottla_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         for: 10m

@@ -20,7 +20,7 @@ final class Programs {
       --limits-streams-per-address= --limits-streams= --limits-topic-partitions= \
       --log-access=off,log --log-audit=off,log --log-format=text,json --log-level=off,error,warn,info,debug,trace --log-levels= --memory= \
       --oidc-audience= --oidc-claim= --oidc-issuer= --oidc-keys= --oidc-rights= --peer-tls= --peer= --port= --tls-cert= \
-      --tls-client-ca= --tls-client-rights= --tls-key= --tokens=
+      --tls-client-ca= --tls-client-rights= --tls-key= --tokens= --webhook-hosts=
       """;
 
   /**

@@ -16,7 +16,7 @@ class KafkaLibraryTest {
   private static final Pattern INTERNAL =
       Pattern.compile(
           "^import (?:static"
-              + " )?org\\.apache\\.kafka\\.(?!common\\.(?:message|protocol|requests|Uuid)\\b)",
+              + " )?org\\.apache\\.kafka\\.(?!common\\.(?:message|protocol|requests|Uuid|TopicIdPartition)\\b)",
           Pattern.MULTILINE);
 
   /** The classes that know more of the library. The last one is for the training run only. */

@@ -198,6 +198,7 @@ class ClusterMetadataRandomTest {
         }
 
         case MetadataCommand.PutTopics _ -> throw new AssertionError("only a recovery sends it");
+        case MetadataCommand.ReplaceQueue _ -> throw new AssertionError("it is never drawn");
         case MetadataCommand.SkipIds skip -> {
           consumers = Math.max(consumers, skip.consumers());
           producers = Math.max(producers, skip.producers());

@@ -40,7 +40,8 @@ class MetadataCodecTest {
         new MetadataCommand.AllocateProducerIds(100),
         new MetadataCommand.BeginRestore(List.of()),
         new MetadataCommand.FinishRestore(List.of(ID)),
-        new MetadataCommand.AbandonRestore(ID));
+        new MetadataCommand.AbandonRestore(ID),
+        new MetadataCommand.ReplaceQueue("q", Optional.empty(), Optional.empty()));
   }
 
   @ParameterizedTest
@@ -98,7 +99,8 @@ class MetadataCodecTest {
             "{\"kind\":\"allocate_producer_ids\",\"count\":100}",
             "{\"kind\":\"begin_restore\",\"topics\":[]}",
             "{\"kind\":\"finish_restore\",\"topic_ids\":[\"00000000-0000-0001-0000-000000000002\"]}",
-            "{\"kind\":\"abandon_restore\",\"topic_id\":\"00000000-0000-0001-0000-000000000002\"}");
+            "{\"kind\":\"abandon_restore\",\"topic_id\":\"00000000-0000-0001-0000-000000000002\"}",
+            "{\"kind\":\"replace_queue\",\"name\":\"q\",\"before\":null,\"after\":null}");
   }
 
   /** The texts of settings are on disk, whatever their constants are called. */

@@ -1,6 +1,10 @@
 package io.ottla.metadata;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.ottla.log.batch.Compression;
+import io.ottla.metadata.Queue.QueueSettings;
+import io.ottla.metadata.Queue.QueueSource;
 import io.ottla.replication.group.Entry;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
@@ -38,6 +42,30 @@ class MetadataFormatsTest {
     }
 
     Golden golden = Golden.named("metadata-group");
+    golden.add("the state in a checkpoint", metadata.capture().state());
+    golden.verify();
+  }
+
+  @Test
+  void aQueueKeepsItsBytesAndChangesOnlyFromWhatItWas() throws IOException {
+    var sources = List.of(new QueueSource(9, "liked", new UUID(0, 1), List.of(3L, 4L)));
+    var webhook = Optional.of(new Webhook("https://shop.example", List.of("whsec_AA=="), 5));
+    var queue = new Queue(new UUID(0, 2), "q", sources, QueueSettings.usual(7), webhook);
+    var create = new MetadataCommand.ReplaceQueue("q", Optional.empty(), Optional.of(queue));
+    var stale =
+        new MetadataCommand.ReplaceQueue("q", Optional.of(queue.with(List.of())), Optional.empty());
+    ClusterMetadata metadata = new ClusterMetadata(_ -> {});
+    long index = 0;
+    for (MetadataCommand command :
+        List.of(new MetadataCommand.InitializeCluster(Fixtures.identity(7, 1)), create, stale)) {
+      metadata.apply(new Entry(++index, 1, 1_000, MetadataCodec.encode(command)));
+    }
+
+    metadata.restore(Optional.of(metadata.capture().state()));
+
+    assertThat(metadata.view().queues()).containsExactly(queue);
+    Golden golden = Golden.named("queue-metadata");
+    golden.add("the entry", MetadataCodec.encode(create));
     golden.add("the state in a checkpoint", metadata.capture().state());
     golden.verify();
   }

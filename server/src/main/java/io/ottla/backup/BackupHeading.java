@@ -1,5 +1,8 @@
 package io.ottla.backup;
 
+import com.fasterxml.jackson.annotation.JacksonInject;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.OptBoolean;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -12,6 +15,8 @@ import java.util.regex.Pattern;
  * @param cluster the cluster from which the backup comes
  * @param wholeCluster whether the backup holds all topics that the cluster had
  * @param topics the topics, in the order in which their events follow
+ * @param queues the names of these topics' queues, which the backup does not hold; left out if
+ *     there are none
  */
 public record BackupHeading(
     String format,
@@ -19,7 +24,10 @@ public record BackupHeading(
     String createdAt,
     BackedUpCluster cluster,
     boolean wholeCluster,
-    List<BackedUpTopic> topics) {
+    List<BackedUpTopic> topics,
+    @JacksonInject(value = "none", useInput = OptBoolean.TRUE)
+        @JsonInclude(JsonInclude.Include.NON_EMPTY)
+        List<String> queues) {
   /** The name of the format. */
   public static final String FORMAT = "ottla-backup";
 
@@ -36,7 +44,11 @@ public record BackupHeading(
   /** Creates the heading of a new backup. */
   public BackupHeading(
       String createdAt, BackedUpCluster cluster, boolean wholeCluster, List<BackedUpTopic> topics) {
-    this(FORMAT, VERSION, createdAt, cluster, wholeCluster, topics);
+    this(FORMAT, VERSION, createdAt, cluster, wholeCluster, topics, List.of());
+  }
+
+  public BackupHeading naming(List<String> names) {
+    return new BackupHeading(format, version, createdAt, cluster, wholeCluster, topics, names);
   }
 
   private static void requireName(String name) {

@@ -47,6 +47,10 @@ import io.ottla.broker.produce.AppendBatches;
 import io.ottla.broker.produce.DescribeProducers;
 import io.ottla.broker.produce.ProduceEvents;
 import io.ottla.broker.produce.RegisterProducer;
+import io.ottla.broker.queue.QueueReader;
+import io.ottla.broker.queue.Queues;
+import io.ottla.broker.queue.ShareMembers;
+import io.ottla.broker.queue.TakeEvents;
 import io.ottla.broker.read.BatchReader;
 import io.ottla.broker.search.SearchEvents;
 import io.ottla.broker.serve.Permit;
@@ -54,6 +58,9 @@ import io.ottla.broker.serve.PermittedDirectory;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.broker.stream.StreamEvents;
+import io.ottla.broker.webhook.TargetConnection;
+import io.ottla.broker.webhook.TargetRules;
+import io.ottla.broker.webhook.Webhooks;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -74,12 +81,16 @@ public final class UseCases implements AutoCloseable {
   private final LagTimes lagTimes;
   private final ActivityRecorder activity;
   private final BatchReader batches = new BatchReader();
+  private final QueueReader queueReader = new QueueReader(batches.traffic());
+  private final TakeEvents takeEvents = new TakeEvents(queueReader);
+  private final ShareMembers shareMembers = new ShareMembers();
   private final TopicPatterns patterns = new TopicPatterns();
   private final ProduceEvents produce;
   private final AllocateProducerId producerIds;
   private final PollEvents poll;
   private final StreamEvents stream;
   private final CommitOffsets commit;
+  private final Webhooks webhooks;
   private final Clusters clusters;
   private final Topics topics;
   private final TrimTopic trimTopic;
@@ -94,7 +105,8 @@ public final class UseCases implements AutoCloseable {
       Deployment deployment,
       InstantSource clock,
       GroupCoordinators coordinators,
-      LagTimes lagTimes) {
+      LagTimes lagTimes,
+      TargetConnection targets) {
     this.deployment = deployment;
     this.clock = clock;
     this.coordinators = coordinators;
@@ -104,6 +116,7 @@ public final class UseCases implements AutoCloseable {
     poll = new PollEvents(deployment, coordinators, batches);
     stream = new StreamEvents(deployment, coordinators, batches);
     commit = new CommitOffsets(deployment, coordinators);
+    webhooks = new Webhooks(deployment, takeEvents, targets);
     clusters = new Clusters(deployment);
     topics = new Topics(deployment);
     trimTopic = new TrimTopic(deployment);
@@ -124,10 +137,20 @@ public final class UseCases implements AutoCloseable {
 
   /** Creates the use cases, and starts the coordinators and recorders that {@link #close} ends. */
   public static UseCases of(Deployment deployment, InstantSource clock) {
+    return of(deployment, clock, new TargetConnection(new TargetRules(false, List.of())));
+  }
+
+  /** Creates the use cases of a server whose webhooks reach their targets in this way. */
+  public static UseCases of(Deployment deployment, InstantSource clock, TargetConnection targets) {
     var all =
         new UseCases(
-            deployment, clock, GroupCoordinators.start(deployment), LagTimes.start(deployment));
+            deployment,
+            clock,
+            GroupCoordinators.start(deployment),
+            LagTimes.start(deployment),
+            targets);
     all.activity.start();
+    all.webhooks.start();
     return all;
   }
 
@@ -139,6 +162,10 @@ public final class UseCases implements AutoCloseable {
   /** Returns the nodes over which the deployment is spread; empty if there is only this one. */
   public Optional<Nodes> nodes() {
     return deployment.nodes();
+  }
+
+  public Webhooks webhooks() {
+    return webhooks;
   }
 
   public Clusters clusters() {
@@ -286,6 +313,25 @@ public final class UseCases implements AutoCloseable {
     return new DeleteGroup(seen(caller, OPERATE), coordinators);
   }
 
+  /**
+   * Returns the queues as the caller finds them for this action. The next three take what it finds.
+   */
+  public Queues queues(Rights caller, Action action) {
+    return new Queues(seen(caller, action));
+  }
+
+  public TakeEvents takeEvents() {
+    return takeEvents;
+  }
+
+  public QueueReader queueReader() {
+    return queueReader;
+  }
+
+  public ShareMembers shareMembers() {
+    return shareMembers;
+  }
+
   /** Returns the topics and clusters as this caller finds them for this action. */
   private TopicDirectory seen(Rights caller, Action action) {
     Permit permit = new Permit(caller, action);
@@ -294,6 +340,7 @@ public final class UseCases implements AutoCloseable {
 
   @Override
   public void close() {
+    webhooks.close();
     activity.close();
     lagTimes.close();
     coordinators.close();

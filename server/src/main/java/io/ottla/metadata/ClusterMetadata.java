@@ -112,6 +112,7 @@ public final class ClusterMetadata implements ReplicatedState {
               new MetadataResult.RestoreAbandoned());
 
       case MetadataCommand.PutTopics put -> putTopics(view, put.topics());
+      case MetadataCommand.ReplaceQueue replace -> replaceQueue(view, replace);
       case SkipIds skip ->
           new Transition(
               view.with(view.counters().atLeast(skip.consumers(), skip.producers())),
@@ -195,6 +196,14 @@ public final class ClusterMetadata implements ReplicatedState {
       after = other.map(after::without).orElse(after).with(topic);
     }
     return new Transition(after, new MetadataResult.TopicsRestored());
+  }
+
+  private static Transition replaceQueue(ClusterView view, MetadataCommand.ReplaceQueue command) {
+    Optional<Queue> present = view.queue(command.name());
+    boolean applies = present.equals(command.before()) || present.equals(command.after());
+    return new Transition(
+        applies ? view.withQueue(command.name(), command.after()) : view,
+        new MetadataResult.QueueReplaced(applies));
   }
 
   private static Transition alterTopic(

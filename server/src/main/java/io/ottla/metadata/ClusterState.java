@@ -1,5 +1,8 @@
 package io.ottla.metadata;
 
+import com.fasterxml.jackson.annotation.JacksonInject;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.OptBoolean;
 import java.util.List;
 import java.util.Optional;
 
@@ -12,6 +15,7 @@ import java.util.Optional;
  * @param partitionsPlaced the number of partitions of users' topics that were ever given to a data
  *     group; it decides which group gets the next one
  * @param restoring the topics of the open restore
+ * @param queues left out if there are none, as in checkpoints from before there were queues
  */
 record ClusterState(
     long appliedIndex,
@@ -23,4 +27,7 @@ record ClusterState(
     List<Consumer> consumers,
     List<Producer> producers,
     List<Topic> restoring,
-    List<DeletedTopic> deletedTopics) {}
+    List<DeletedTopic> deletedTopics,
+    @JacksonInject(value = "none", useInput = OptBoolean.TRUE)
+        @JsonInclude(JsonInclude.Include.NON_EMPTY)
+        List<Queue> queues) {}

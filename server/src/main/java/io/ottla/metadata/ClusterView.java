@@ -23,6 +23,7 @@ public final class ClusterView {
           new Counters(0, 0, 0),
           new TopicIndex(TreePMap.empty(), TreePMap.empty(), TreePMap.empty(), TreePMap.empty()),
           TreePMap.empty(),
+          TreePMap.empty(),
           TreePMap.empty());
 
   private final long appliedIndex;
@@ -31,6 +32,7 @@ public final class ClusterView {
   private final TopicIndex topics;
   private final TreePMap<Long, Consumer> consumers;
   private final TreePMap<Long, Producer> producers;
+  private final TreePMap<String, Queue> queues;
 
   private ClusterView(
       long appliedIndex,
@@ -38,13 +40,15 @@ public final class ClusterView {
       Counters counters,
       TopicIndex topics,
       TreePMap<Long, Consumer> consumers,
-      TreePMap<Long, Producer> producers) {
+      TreePMap<Long, Producer> producers,
+      TreePMap<String, Queue> queues) {
     this.appliedIndex = appliedIndex;
     this.identity = identity;
     this.counters = counters;
     this.topics = topics;
     this.consumers = consumers;
     this.producers = producers;
+    this.queues = queues;
   }
 
   /** The numbers of registrations and placements so far; see {@link ClusterState}. */
@@ -199,21 +203,37 @@ public final class ClusterView {
     return producers.values();
   }
 
+  /** Returns the queue with this name, if there is one. */
+  public Optional<Queue> queue(String name) {
+    return Optional.ofNullable(queues.get(name));
+  }
+
+  /** All queues, ordered by name. */
+  public Collection<Queue> queues() {
+    return queues.values();
+  }
+
+  ClusterView withQueue(String name, Optional<Queue> queue) {
+    var changed = queue.isPresent() ? queues.plus(name, queue.get()) : queues.minus(name);
+    return new ClusterView(appliedIndex, identity, counters, topics, consumers, producers, changed);
+  }
+
   Counters counters() {
     return counters;
   }
 
   ClusterView at(long index) {
-    return new ClusterView(index, identity, counters, topics, consumers, producers);
+    return new ClusterView(index, identity, counters, topics, consumers, producers, queues);
   }
 
   ClusterView with(ClusterIdentity newIdentity) {
     return new ClusterView(
-        appliedIndex, Optional.of(newIdentity), counters, topics, consumers, producers);
+        appliedIndex, Optional.of(newIdentity), counters, topics, consumers, producers, queues);
   }
 
   ClusterView with(Counters newCounters) {
-    return new ClusterView(appliedIndex, identity, newCounters, topics, consumers, producers);
+    return new ClusterView(
+        appliedIndex, identity, newCounters, topics, consumers, producers, queues);
   }
 
   ClusterView with(Topic topic) {
@@ -231,7 +251,8 @@ public final class ClusterView {
   }
 
   private ClusterView with(TopicIndex newTopics) {
-    return new ClusterView(appliedIndex, identity, counters, newTopics, consumers, producers);
+    return new ClusterView(
+        appliedIndex, identity, counters, newTopics, consumers, producers, queues);
   }
 
   ClusterView withRestoring(List<Topic> restoring) {
@@ -249,12 +270,13 @@ public final class ClusterView {
         counters,
         topics,
         consumers.plus(consumer.id(), consumer),
-        producers);
+        producers,
+        queues);
   }
 
   ClusterView withoutConsumer(long id) {
     return new ClusterView(
-        appliedIndex, identity, counters, topics, consumers.minus(id), producers);
+        appliedIndex, identity, counters, topics, consumers.minus(id), producers, queues);
   }
 
   ClusterView with(Producer producer) {
@@ -264,12 +286,13 @@ public final class ClusterView {
         counters,
         topics,
         consumers,
-        producers.plus(producer.id(), producer));
+        producers.plus(producer.id(), producer),
+        queues);
   }
 
   ClusterView withoutProducers(Collection<Long> ids) {
     return new ClusterView(
-        appliedIndex, identity, counters, topics, consumers, producers.minusAll(ids));
+        appliedIndex, identity, counters, topics, consumers, producers.minusAll(ids), queues);
   }
 
   /** Returns this view in the form that a checkpoint holds. */
@@ -284,7 +307,8 @@ public final class ClusterView {
         List.copyOf(consumers()),
         List.copyOf(producers()),
         List.copyOf(restoring()),
-        List.copyOf(topics.deleted.values()));
+        List.copyOf(topics.deleted.values()),
+        List.copyOf(queues()));
   }
 
   static ClusterView of(ClusterState state) {
@@ -303,6 +327,9 @@ public final class ClusterView {
     }
     for (DeletedTopic deleted : state.deletedTopics()) {
       view = view.with(view.topics.with(deleted));
+    }
+    for (Queue queue : state.queues()) {
+      view = view.withQueue(queue.name(), Optional.of(queue));
     }
     for (Consumer consumer : state.consumers()) {
       view = view.with(consumer);

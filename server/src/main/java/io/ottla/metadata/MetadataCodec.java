@@ -4,9 +4,11 @@ import com.fasterxml.jackson.annotation.JsonValue;
 import io.ottla.log.batch.Compression;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.InjectableValues;
 import tools.jackson.databind.PropertyNamingStrategies;
 import tools.jackson.databind.cfg.EnumFeature;
 import tools.jackson.databind.json.JsonMapper;
@@ -44,6 +46,7 @@ public final class MetadataCodec {
   private static final JsonMapper JSON =
       JsonMapper.builder()
           .addMixIn(Compression.class, CompressionText.class)
+          .injectableValues(new InjectableValues.Std().addValue("none", List.of()))
           .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
           .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
           .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)

@@ -32,6 +32,7 @@ import java.util.UUID;
   @JsonSubTypes.Type(name = "finish_restore", value = MetadataCommand.FinishRestore.class),
   @JsonSubTypes.Type(name = "abandon_restore", value = MetadataCommand.AbandonRestore.class),
   @JsonSubTypes.Type(name = "put_topics", value = MetadataCommand.PutTopics.class),
+  @JsonSubTypes.Type(name = "replace_queue", value = MetadataCommand.ReplaceQueue.class),
   @JsonSubTypes.Type(name = "skip_ids", value = MetadataCommand.SkipIds.class)
 })
 public sealed interface MetadataCommand {
@@ -211,4 +212,10 @@ public sealed interface MetadataCommand {
       Arguments.check("producer ids", producers, 0, Integer.MAX_VALUE);
     }
   }
+
+  /**
+   * Creates, changes or deletes the queue of this name, if it still is as it was {@code before}.
+   */
+  record ReplaceQueue(String name, Optional<Queue> before, Optional<Queue> after)
+      implements MetadataCommand {}
 }

@@ -65,4 +65,7 @@ public sealed interface MetadataResult {
 
   /** Nothing was done: the cluster has no identity yet. */
   record NotInitialized() implements MetadataResult {}
+
+  /** The queue is as the command wants it, unless another change came first. */
+  record QueueReplaced(boolean isDone) implements MetadataResult {}
 }

@@ -1,6 +1,7 @@
 package io.ottla.server;
 
 import com.sun.management.OperatingSystemMXBean;
+import io.ottla.access.certificate.HostNames;
 import io.ottla.access.token.Tokens;
 import io.ottla.broker.UseCases;
 import io.ottla.broker.host.BrokerSettings;
@@ -9,6 +10,8 @@ import io.ottla.broker.memory.MemoryBudget;
 import io.ottla.broker.node.Nodes;
 import io.ottla.broker.port.ServerAddress;
 import io.ottla.broker.space.DiskReserve;
+import io.ottla.broker.webhook.TargetConnection;
+import io.ottla.broker.webhook.TargetRules;
 import io.ottla.disk.Descriptors;
 import io.ottla.disk.SystemDisk;
 import io.ottla.http.admission.AddressLimit;
@@ -228,7 +231,11 @@ final class Wiring {
                     .orElseGet(DiskReserve::usual)),
             () -> Joining.join(configuration, http, protection.security().tokens(), stopping));
     temporary.deleteLeftOvers(); // the lock of the data directories is held
-    UseCases useCases = UseCases.of(deployment, clock);
+    var targets =
+        new TargetRules(
+            HostNames.isLoopback(configuration.get(Settings.HOST)),
+            configuration.find(Settings.WEBHOOK_HOSTS).orElse(List.of()));
+    UseCases useCases = UseCases.of(deployment, clock, new TargetConnection(targets));
     http.serve(useCases);
     // The start does not wait until the libraries are unpacked. Only requests that need one wait.
     Thread.ofPlatform()

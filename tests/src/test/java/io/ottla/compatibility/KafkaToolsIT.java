@@ -70,6 +70,17 @@ class KafkaToolsIT {
           "ConsumerGroupDescribe",
           "DescribeTopicPartitions");
 
+  /** Clients before 4.1 know other versions of these, or none. */
+  private static final List<String> SHARE_APIS =
+      List.of(
+          "ShareGroupHeartbeat",
+          "ShareGroupDescribe",
+          "ShareFetch",
+          "ShareAcknowledge",
+          "DescribeShareGroupOffsets",
+          "AlterShareGroupOffsets",
+          "DeleteShareGroupOffsets");
+
   private static final String GROUPS = "consumer.group.ConsumerGroupCommand";
 
   private static KafkaCluster cluster;
@@ -131,8 +142,90 @@ class KafkaToolsIT {
             .results()
             .map((MatchResult found) -> found.group(1))
             .toList();
-    assertThat(usable).hasSize(KafkaCluster.BROKERS * APIS.size());
-    assertThat(usable).containsOnly(APIS.toArray(String[]::new));
+    List<String> expected = new ArrayList<>(APIS);
+    expected.addAll(release.equals("4.0.2") ? List.of() : SHARE_APIS);
+    assertThat(usable).hasSize(KafkaCluster.BROKERS * expected.size()).hasSameElementsAs(expected);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"4.3.1", "4.4.0"})
+  void shareConsumersWorkBesideCurlOnOneQueue(String release)
+      throws IOException, InterruptedException {
+    String name = "jobs-" + release;
+
+    Judge curl = new Judge("curl", List.of("curl", "-fsS"));
+    String queue = cluster.url() + "/queue/" + name;
+    String verifiable =
+        "--group-id %s --topic %<s --max-messages 100 --offset-reset-strategy earliest"
+            .formatted(name);
+    String[] publish = {
+      cluster.url() + "/events?topic=" + name,
+      "-d",
+      "[{\"value\":7}" + ",{\"value\":7}".repeat(99) + "]"
+    };
+    cluster.createTopic(name, 3);
+    curl.run(
+        cluster.url() + "/queue",
+        "-d",
+        "{\"name\":\"%s\",\"topics\":[\"%<s\"],\"lease_ms\":3600000}".formatted(name));
+    curl.run(publish);
+    var held = Api.parse(curl.run(queue + "/take", "-d", "{}"));
+
+    assertThat(
+            run(
+                release,
+                "consumer.ConsoleShareConsumer",
+                "--group",
+                name,
+                "--topic",
+                name,
+                "--max-messages",
+                "99"))
+        .isEqualTo("7\n".repeat(99));
+    curl.run(publish);
+    assertThat(
+            run(
+                release,
+                "VerifiableShareConsumer",
+                (verifiable + " --acknowledgement-mode sync").split(" ")))
+        .contains("offsets_acknowledged")
+        .doesNotContain("\"success\":false");
+    curl.run(publish);
+    run(
+        release,
+        "ShareConsumerPerformance",
+        "--group",
+        name,
+        "--topic",
+        name,
+        "--num-records",
+        "100");
+
+    assertThat(curl.run(queue + "/ack", "-d", "{\"accept\":" + held.get("lease") + "}"))
+        .contains("\"lost\":[]");
+    assertThat(curl.run(queue))
+        .contains("\"new\":0,\"in_work\":0,\"waiting\":0,\"dead\":0,\"accepted\":300");
+    manageShareGroup(release, name);
+  }
+
+  private static void manageShareGroup(String release, String name)
+      throws IOException, InterruptedException {
+    String groups = "consumer.group.ShareGroupCommand";
+    assertThat(run(release, groups, "--list").lines()).contains(name);
+    assertThat(run(release, groups, "--describe", "--group", name)).contains("START-OFFSET");
+    run(
+        release,
+        groups,
+        "--reset-offsets",
+        "--to-earliest",
+        "--execute",
+        "--group",
+        name,
+        "--topic",
+        name);
+    assertThat(cluster.api().text("/queue/" + name)).contains("\"new\":300");
+    run(release, groups, "--delete", "--group", name);
+    assertThat(cluster.api().get("/queue/" + name).status()).isEqualTo(404);
   }
 
   @ParameterizedTest

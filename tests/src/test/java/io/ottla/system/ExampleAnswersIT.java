@@ -47,6 +47,8 @@ class ExampleAnswersIT {
   private static final List<String> LAST =
       List.of(
           "revokeToken",
+          "deleteQueue",
+          "deleteWebhook",
           "deleteConsumer",
           "deleteGroup",
           "deleteEvents",
@@ -83,6 +85,8 @@ class ExampleAnswersIT {
           new Mask("(?<=\"port\":|127\\.0\\.0\\.1:)\\d+", "<port>"),
           new Mask("(?<=\"cursor\":\")[\\w-]+", "<cursor>"),
           new Mask("(?<=\"(id|credential|token)\":\")\\w+", "<random>"),
+          new Mask("whsec_[^\"]+", "<secret>"),
+          new Mask("(?<=\"lease\":)\".*]", "<a lease, and events of any partition>"),
           new Mask("(?<=W/\")[\\w-]+", "<checksum>"));
 
   private record Mask(String pattern, String name) {}

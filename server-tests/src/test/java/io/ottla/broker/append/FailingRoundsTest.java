@@ -195,9 +195,13 @@ class FailingRoundsTest {
     DataCommand trim = new DataCommand.TrimFront(TOPIC, 0, 1);
     Duration brief = Duration.ofMillis(1);
 
-    assertThat(new PendingControl(List.of(trim)).await(brief, () -> false))
+    assertThat(
+            new PendingControl(List.of(trim))
+                .await(brief, new DeadlineWatch("unstarted", List::of), () -> false))
         .isInstanceOf(Outcome.Unknown.class);
-    assertThat(new PendingControl(List.of(trim)).await(brief, () -> true))
+    assertThat(
+            new PendingControl(List.of(trim))
+                .await(brief, new DeadlineWatch("unstarted", List::of), () -> true))
         .isInstanceOf(Outcome.NotAppended.class);
   }
 }

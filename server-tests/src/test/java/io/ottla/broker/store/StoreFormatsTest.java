@@ -22,6 +22,13 @@ import io.ottla.broker.store.DataCommand.RestorePartition;
 import io.ottla.broker.store.DataCommand.ShortenProducers;
 import io.ottla.broker.store.DataCommand.TrimFront;
 import io.ottla.disk.ForgetfulDisk;
+import io.ottla.groups.queue.QueueChange;
+import io.ottla.groups.queue.QueueChange.Ack;
+import io.ottla.groups.queue.QueueChange.QueueRules;
+import io.ottla.groups.queue.QueueChange.Verdict;
+import io.ottla.groups.queue.QueueChange.Work;
+import io.ottla.groups.queue.QueueTable.Delay;
+import io.ottla.groups.queue.QueueTable.QueueKey;
 import io.ottla.log.Compaction;
 import io.ottla.log.KeptOffsets;
 import io.ottla.log.batch.Compression;
@@ -33,6 +40,7 @@ import io.ottla.testkit.Golden;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -102,6 +110,28 @@ class StoreFormatsTest {
     verify(Golden.named("ids"), commandsWithIds());
   }
 
+  @Test
+  void queuesKeepTheirBytes() throws IOException {
+    verify(Golden.named("queues"), commandsWithQueues());
+  }
+
+  private static List<DataCommand> commandsWithQueues() {
+    QueueKey key = new QueueKey(ORDERS, 0, 9);
+    QueueRules rules = new QueueRules(30_000, 5, false, 10_000);
+    List<Ack> acks = new ArrayList<>();
+    for (String verdict : "ACCEPT RELEASE REJECT RENEW UNDO SKIP REDRIVE DISCARD".split(" ", -1)) {
+      acks.add(new Ack(Verdict.valueOf(verdict), 7, acks.size(), acks.size() + 1L, 500, "why"));
+    }
+    ByteBuffer batch = KafkaBatches.batch(8, 0, 0, "a", "b", "c", "d", "e", "f", "g");
+    return List.of(
+        new CreatePartition(ORDERS, "orders", 0, RETAINED),
+        new Append(ORDERS, 0, batch, Optional.empty(), List.of(new Delay(6, 7, 60_000))),
+        new DataCommand.OfQueue(key, new QueueChange.Close()),
+        new DataCommand.OfQueue(key, new QueueChange.Open(0, false)),
+        new DataCommand.OfQueue(key, new Work(rules, 7, 10, true, List.of())),
+        new DataCommand.OfQueue(key, new Work(rules, 0, 0, false, acks)));
+  }
+
   private void verify(Golden golden, List<DataCommand> commands) throws IOException {
     try (PartitionStore store = open()) {
       long index = 0;
@@ -127,7 +157,8 @@ class StoreFormatsTest {
   @Test
   void everyCommandIsAmongThem() {
     assertThat(
-            Stream.concat(commands().stream(), commandsWithIds().stream())
+            Stream.of(commands(), commandsWithIds(), commandsWithQueues())
+                .flatMap(List::stream)
                 .<Class<?>>map(Object::getClass))
         .hasSameElementsAs(kinds(DataCommand.class).toList());
   }

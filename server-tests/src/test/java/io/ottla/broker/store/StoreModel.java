@@ -170,6 +170,7 @@ final class StoreModel {
     Contents contents = partitions.get(id);
     switch (command) {
       case DataCommand.RestoreIds _ -> throw new AssertionError("StoreIdsTest has a model of ids");
+      case DataCommand.OfQueue _ -> throw new AssertionError("QueueModel has a model of queues");
       case DataCommand.CreatePartition create ->
           partitions.putIfAbsent(id, new Contents(create.topicName(), create.config()));
       case DataCommand.RestorePartition restore -> {

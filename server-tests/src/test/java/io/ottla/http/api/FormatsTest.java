@@ -98,7 +98,7 @@ class FormatsTest {
         "application/octet-stream | lines=value      | lines       | application/x-ndjson",
         "application/octet-stream | items=value      | items       | application/json",
         "application/octet-stream | headers=a        | headers     | Ottla-Header-",
-        "application/octet-stream | partiton=1       | partiton    | Known here: cluster, key"
+        "application/octet-stream | partiton=1       | partiton    | Known here: cluster, delay_ms"
       })
   void aParameterOfAnotherBodySaysWhichOne(
       String type, String parameter, String field, String says) {

@@ -75,6 +75,7 @@ class MetricsReferenceTest {
     api.post("/topic", "{\"name\":\"liked\"}").ok(201);
     api.post("/events", "{\"topic\":\"liked\",\"value\":1}").ok(201);
     api.get("/events?topic=liked&group=g").ok(200);
+    api.post("/queue", "{\"name\":\"q\",\"topics\":[\"liked\"]}").ok(201);
     SERVED.showKafka(
         new KafkaNumbers(
             1,
@@ -90,7 +91,8 @@ class MetricsReferenceTest {
         .until(
             () -> {
               families.putAll(MetricsPage.read(api).families());
-              return families.containsKey("ottla_consumer_group_lag_seconds");
+              return families.containsKey("ottla_consumer_group_lag_seconds")
+                  && families.containsKey("ottla_queue_events");
             });
     InstantSource clock = InstantSource.system();
     try (ServedNodes nodes = ServedNodes.found(directory, clock, clock)) {

@@ -92,6 +92,23 @@ class PermissionsTest {
       GET /group?view=summary | odrws
       GET /group/billing | odr
       DELETE /group/none | o
+      POST /queue {} | o
+      GET /queue | odrws
+      GET /queue/billing | odr
+      PATCH /queue/billing | o
+      DELETE /queue/billing | o
+      POST /queue/billing/take | or
+      POST /queue/else/take | o
+      POST /queue/billing/ack | or
+      GET /queue/billing/dead | or
+      DELETE /queue/billing/dead | o
+      POST /queue/billing/redrive | o
+      POST /webhook {} | o
+      GET /webhook | odrws
+      GET /webhook/billing | odr
+      PATCH /webhook/billing | o
+      DELETE /webhook/billing | o
+      POST /webhook/billing/test | o
       POST /token {} |
       GET /token |
       DELETE /token/none |
@@ -203,6 +220,31 @@ class PermissionsTest {
     }
 
     assertThat(wrong).isEmpty();
+  }
+
+  @Test
+  void aWorkerGetsOnlyItsTopicsAndOnlyOperatorsSeeTheSecretsOfAWebhook() throws Exception {
+    create("worker", Rights.parse("consume:other@jobs"));
+    assertThat(status("a", "POST /queue {\"name\":\"jobs\",\"topics\":[\"orders\",\"other\"]}"))
+        .isEqualTo(201);
+    assertThat(status("a", "POST /events {\"topic\":\"orders\",\"value\":1}")).isEqualTo(201);
+    String made =
+        send(
+                "o",
+                "POST /webhook"
+                    + " {\"name\":\"hook\",\"topics\":[\"orders\"],\"url\":\"http://127.0.0.1:1/hidden\"}")
+            .body();
+
+    assertThat(send("worker", "POST /queue/jobs/take").body())
+        .contains("lease_ms")
+        .doesNotContain("orders");
+    assertThat(send("worker", "GET /queue").body())
+        .contains("jobs")
+        .doesNotContain("orders", "\"hook");
+    assertThat(made).contains("whsec_", "hidden");
+    assertThat(send("d", "GET /webhook/hook").body())
+        .contains("orders")
+        .doesNotContain("whsec_", "hidden");
   }
 
   @Test

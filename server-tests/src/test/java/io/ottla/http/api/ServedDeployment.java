@@ -10,6 +10,8 @@ import io.ottla.broker.port.KafkaAddress;
 import io.ottla.broker.port.KafkaPorts;
 import io.ottla.broker.port.ServerAddress;
 import io.ottla.broker.space.DiskReserve;
+import io.ottla.broker.webhook.TargetConnection;
+import io.ottla.broker.webhook.TargetRules;
 import io.ottla.disk.SystemDisk;
 import io.ottla.http.head.Sites;
 import io.ottla.http.metrics.KafkaNumbers;
@@ -31,7 +33,11 @@ final class ServedDeployment implements AutoCloseable {
 
   private ServedDeployment(Deployment deployment, HttpServer.Config config) {
     this.deployment = deployment;
-    this.useCases = UseCases.of(deployment, InstantSource.system());
+    this.useCases =
+        UseCases.of(
+            deployment,
+            InstantSource.system(),
+            new TargetConnection(new TargetRules(true, List.of())));
     this.server = HttpServer.start(config);
     server.serve(useCases);
   }

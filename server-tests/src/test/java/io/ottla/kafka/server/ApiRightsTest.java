@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
@@ -30,9 +31,11 @@ import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
+import org.apache.kafka.common.message.DeleteShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
@@ -50,6 +53,10 @@ import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
+import org.apache.kafka.common.message.ShareFetchRequestData;
+import org.apache.kafka.common.message.ShareGroupDescribeRequestData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -145,8 +152,40 @@ class ApiRightsTest {
     rows.addAll(reads());
     rows.addAll(members());
     rows.addAll(groups());
+    rows.addAll(shareGroups());
     rows.addAll(changes());
     return rows;
+  }
+
+  private static List<Row> shareGroups() {
+    var joining =
+        new ShareGroupHeartbeatRequestData()
+            .setGroupId(GROUP)
+            .setSubscribedTopicNames(List.of(TOPIC));
+    var offsets =
+        new DescribeShareGroupOffsetsRequestData.DescribeShareGroupOffsetsRequestGroup()
+            .setGroupId(GROUP);
+    return List.of(
+        new Row(ApiKeys.SHARE_GROUP_HEARTBEAT, 1, Optional.of(TOPIC), Optional.of(GROUP), joining),
+        Row.ofGroup(
+            ApiKeys.SHARE_GROUP_DESCRIBE,
+            1,
+            new ShareGroupDescribeRequestData().setGroupIds(List.of(GROUP))),
+        Row.ofGroup(ApiKeys.SHARE_FETCH, 2, new ShareFetchRequestData().setGroupId(GROUP)),
+        Row.ofGroup(
+            ApiKeys.SHARE_ACKNOWLEDGE, 2, new ShareAcknowledgeRequestData().setGroupId(GROUP)),
+        Row.ofGroup(
+            ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS,
+            1,
+            new DescribeShareGroupOffsetsRequestData().setGroups(List.of(offsets))),
+        Row.ofGroup(
+            ApiKeys.ALTER_SHARE_GROUP_OFFSETS,
+            0,
+            new AlterShareGroupOffsetsRequestData().setGroupId(GROUP)),
+        Row.ofGroup(
+            ApiKeys.DELETE_SHARE_GROUP_OFFSETS,
+            0,
+            new DeleteShareGroupOffsetsRequestData().setGroupId(GROUP)));
   }
 
   private static List<Row> reads() {

@@ -4,6 +4,7 @@ import io.ottla.broker.append.Share.Events;
 import io.ottla.broker.append.Share.Finished;
 import io.ottla.broker.sequence.IdClaim;
 import io.ottla.broker.store.DataCommand;
+import io.ottla.broker.store.DataEntry;
 import io.ottla.broker.store.Outcome;
 import io.ottla.broker.store.Outcome.Reason;
 import io.ottla.log.batch.RecordBatch;
@@ -109,8 +110,8 @@ public final class Accumulator implements AutoCloseable {
   }
 
   /**
-   * Prepares a share. A large share, or one with a claim, is built and compressed here, unless it
-   * is a finished batch already. A share that is too large is returned already settled.
+   * Prepares a share. A large share, or one with a claim or delays, is built and compressed here,
+   * unless it is a finished batch already. A share that is too large is returned already settled.
    */
   public PendingAppend prepare(Share share) {
     return switch (share.payload()) {
@@ -124,14 +125,16 @@ public final class Accumulator implements AutoCloseable {
     if (recordsBytes > RecordBatch.MAX_UNCOMPRESSED_BYTES) {
       return tooLarge(share);
     }
-    return recordsBytes >= AccumulatorLimits.BUILD_ALONE_BYTES || share.claim().isPresent()
+    return recordsBytes >= AccumulatorLimits.BUILD_ALONE_BYTES
+            || share.claim().isPresent()
+            || !share.delays().isEmpty()
         ? prepare(share, builders.build(events))
         : pending(share, (int) recordsBytes, null);
   }
 
   private PendingAppend prepare(Share share, ByteBuffer batch) {
     int idBytes = share.claim().orElse(null) instanceof IdClaim ids ? ids.sizeBytes() : 0;
-    int sizeBytes = batch.remaining() + idBytes;
+    int sizeBytes = batch.remaining() + idBytes + DataEntry.sizeBytes(share.delays());
     return sizeBytes > limits.maxShareBytes() ? tooLarge(share) : pending(share, sizeBytes, batch);
   }
 
@@ -181,7 +184,7 @@ public final class Accumulator implements AutoCloseable {
   /**
    * Queues control commands that are applied together, at most as large as the largest share. If
    * the store refuses some, the outcome is the first refusal, and the other commands have their
-   * effect.
+   * effect. The work of a queue is submitted alone, and has its own outcome.
    */
   public CompletableFuture<Outcome> submit(List<? extends DataCommand> commands) {
     return queue(commands).outcome();
@@ -193,7 +196,7 @@ public final class Accumulator implements AutoCloseable {
    */
   public Outcome submitAndAwait(List<? extends DataCommand> commands) {
     PendingControl pending = queue(commands);
-    return pending.await(CONTROL_PATIENCE, () -> withdraw(pending));
+    return pending.await(CONTROL_PATIENCE, deadlines, () -> withdraw(pending));
   }
 
   private PendingControl queue(List<? extends DataCommand> commands) {

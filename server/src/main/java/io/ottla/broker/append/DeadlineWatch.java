@@ -48,7 +48,7 @@ final class DeadlineWatch {
    * Parks the current thread until it is unparked or this time is nearly over. May also return for
    * no reason, as {@link LockSupport#park(Object)} does.
    */
-  void await(PendingAppend pending, long remainingNanos) {
+  void await(Queued pending, long remainingNanos) {
     if (remainingNanos <= NEAR_NANOS) {
       LockSupport.parkNanos(pending, remainingNanos);
       return;

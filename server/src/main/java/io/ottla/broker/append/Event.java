@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param timestampMs the event's own time, or {@link #NO_TIMESTAMP} for the time of the request
  * @param id the name by which a repetition is recognized; null if there is none. See {@link
  *     #withId}
+ * @param delayMs the time for which queues hold the event back, up to {@link #MAX_DELAY_MS}
  */
 public record Event(
     @Nullable Integer partition,
@@ -23,7 +24,11 @@ public record Event(
     @Nullable ByteBuffer value,
     List<Header> headers,
     long timestampMs,
-    @Nullable String id) {
+    @Nullable String id,
+    long delayMs) {
+  /** The longest delay: 30 days. */
+  public static final long MAX_DELAY_MS = 30 * 86_400_000L;
+
   /** The timestamp of an event without a time of its own. */
   public static final long NO_TIMESTAMP = Long.MIN_VALUE;
 
@@ -37,14 +42,14 @@ public record Event(
 
   private static final String ID_HEADER = "ottla-id";
 
-  /** Creates an event without an id. */
+  /** Creates an event without an id and a delay. */
   public Event(
       @Nullable Integer partition,
       @Nullable ByteBuffer key,
       @Nullable ByteBuffer value,
       List<Header> headers,
       long timestampMs) {
-    this(partition, key, value, headers, timestampMs, null);
+    this(partition, key, value, headers, timestampMs, null, 0);
   }
 
   /** Returns this event with an id, which readers see as its only header {@code ottla-id}. */
@@ -52,7 +57,7 @@ public record Event(
     List<Header> all = new ArrayList<>(headers);
     all.removeIf(header -> header.name().equals(ID_HEADER));
     all.add(new Header(ID_HEADER, newId.getBytes(StandardCharsets.UTF_8)));
-    return new Event(partition, key, value, List.copyOf(all), timestampMs, newId);
+    return new Event(partition, key, value, List.copyOf(all), timestampMs, newId, delayMs);
   }
 
   /** Returns the total size of key, value and headers, in bytes. */

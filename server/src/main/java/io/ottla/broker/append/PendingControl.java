@@ -7,16 +7,17 @@ import io.ottla.broker.store.Outcome.Reason;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** Control commands that wait for their round. */
 final class PendingControl extends Queued {
   private final List<DataCommand> commands;
   private final int sizeBytes;
   private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
+  private volatile long deadlineNanos;
+  private volatile @Nullable Thread waiter;
 
   PendingControl(List<? extends DataCommand> commands) {
     this.commands = List.copyOf(commands);
@@ -41,16 +42,20 @@ final class PendingControl extends Queued {
    *
    * @param withdraw removes the commands from the queue; returns false if they are no longer queued
    */
-  Outcome await(Duration longest, BooleanSupplier withdraw) {
+  Outcome await(Duration longest, DeadlineWatch deadlines, BooleanSupplier withdraw) {
+    deadlineNanos = System.nanoTime() + longest.toNanos();
+    waiter = Thread.currentThread();
     try {
-      return outcome.get(longest.toNanos(), TimeUnit.NANOSECONDS);
-    } catch (TimeoutException e) {
-      return expire(withdraw);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return expire(withdraw);
-    } catch (ExecutionException e) {
-      throw new IllegalStateException("an outcome is never an exception", e);
+      while (!outcome.isDone()) {
+        long remainingNanos = deadlineNanos - System.nanoTime();
+        if (remainingNanos <= 0 || Thread.currentThread().isInterrupted()) {
+          return expire(withdraw);
+        }
+        deadlines.await(this, remainingNanos);
+      }
+      return outcome.join();
+    } finally {
+      waiter = null;
     }
   }
 
@@ -66,9 +71,12 @@ final class PendingControl extends Queued {
     return sizeBytes;
   }
 
-  /** Does nothing, since the waiting thread has a timer. */
   @Override
-  void wakeIfDue(long nanoTime) {}
+  void wakeIfDue(long nanoTime) {
+    if (deadlineNanos - nanoTime <= 0) {
+      LockSupport.unpark(waiter);
+    }
+  }
 
   @Override
   boolean accepts(long term) {
@@ -78,20 +86,25 @@ final class PendingControl extends Queued {
   @Override
   void applied(List<Outcome> results) {
     int from = commandIndex();
-    outcome.complete(
+    settle(
         results.subList(from, from + commands.size()).stream()
-            .filter(Outcome.NotAppended.class::isInstance)
+            .filter(one -> one instanceof Outcome.NotAppended || one instanceof Outcome.Worked)
             .findFirst()
             .orElse(Outcome.DONE));
   }
 
   @Override
   void notAppended(Reason reason, String detail) {
-    outcome.complete(new Outcome.NotAppended(reason, detail));
+    settle(new Outcome.NotAppended(reason, detail));
   }
 
   @Override
   void unknown(String detail) {
-    outcome.complete(new Outcome.Unknown(detail));
+    settle(new Outcome.Unknown(detail));
+  }
+
+  private void settle(Outcome settled) {
+    outcome.complete(settled);
+    LockSupport.unpark(waiter);
   }
 }

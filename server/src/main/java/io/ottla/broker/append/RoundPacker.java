@@ -54,7 +54,8 @@ final class RoundPacker {
     if (finished != null) {
       append.packedAt(commands.size());
       commands.add(
-          new DataCommand.Append(share.topicId(), share.partition(), finished, share.claim()));
+          new DataCommand.Append(
+              share.topicId(), share.partition(), finished, share.claim(), share.delays()));
     } else if (share.payload() instanceof Events events) {
       add(append, events);
     } else {

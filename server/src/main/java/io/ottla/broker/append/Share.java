@@ -1,8 +1,10 @@
 package io.ottla.broker.append;
 
 import io.ottla.broker.sequence.Claim;
+import io.ottla.groups.queue.QueueTable.Delay;
 import io.ottla.log.batch.Compression;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -67,5 +69,19 @@ public record Share(
     return condition instanceof Condition.Claimed(Claim claim)
         ? Optional.of(claim)
         : Optional.empty();
+  }
+
+  /** Returns the delays of the events. Neighbours with the same delay have one together. */
+  public List<Delay> delays() {
+    List<Delay> delays = new ArrayList<>();
+    List<Event> events = payload instanceof Events given ? given.events() : List.of();
+    for (int i = 0; i < events.size(); i++) {
+      long delayMs = events.get(i).delayMs();
+      if (delayMs > 0) {
+        boolean goesOn = i > 0 && events.get(i - 1).delayMs() == delayMs;
+        delays.add(new Delay(goesOn ? delays.removeLast().first() : i, i + 1, delayMs));
+      }
+    }
+    return delays;
   }
 }

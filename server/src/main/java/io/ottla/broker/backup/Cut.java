@@ -59,7 +59,14 @@ final class Cut {
       }
       described.add(describe(topic, ranges));
     }
-    return Answer.ok(new BackupHeading(now.toString(), describe(cluster), wholeCluster, described));
+    List<String> queues =
+        cluster.view().queues().stream()
+            .filter(queue -> topics.stream().map(Topic::name).anyMatch(queue.topics()::contains))
+            .map(queue -> queue.name())
+            .toList();
+    return Answer.ok(
+        new BackupHeading(now.toString(), describe(cluster), wholeCluster, described)
+            .naming(queues));
   }
 
   /**

@@ -287,7 +287,11 @@ final class Restoration implements BackupContent, AutoCloseable {
     Cluster cluster = target().cluster();
     LOG.info("restored: cluster={} topics={} groups={}", cluster.name(), published.size(), groups);
     return new RestoreBackup.Restored(
-        cluster.name(), published.stream().map(Topic::name).toList(), groups, leftOut);
+        cluster.name(),
+        published.stream().map(Topic::name).toList(),
+        groups,
+        leftOut,
+        target().heading().queues());
   }
 
   private void publish(List<Topic> topics) throws RestoreRefusedException {

@@ -61,8 +61,14 @@ public final class RestoreBackup {
    * @param topics the names of the topics that are there now
    * @param groups the number of groups whose commits were restored
    * @param leftOut the topics in the backup that had been deleted while it was made
+   * @param missingQueues the queues and webhooks that the topics of the backup had
    */
-  public record Restored(String cluster, List<String> topics, long groups, List<String> leftOut) {}
+  public record Restored(
+      String cluster,
+      List<String> topics,
+      long groups,
+      List<String> leftOut,
+      List<String> missingQueues) {}
 
   /**
    * Reads a backup to its end and restores it. After a refusal, no topic is visible. A cluster that

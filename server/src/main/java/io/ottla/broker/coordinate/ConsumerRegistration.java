@@ -31,9 +31,21 @@ public final class ConsumerRegistration {
         : Optional.empty();
   }
 
+  /** Returns a refusal if a queue has the name of this group. */
+  public static Optional<Refusal> queueRefusal(ServingCluster cluster, String group) {
+    return cluster
+        .view()
+        .queue(group)
+        .map(_ -> Refusal.of(RefusalCode.GROUP_PROTOCOL, group + " is a queue").inField("group"));
+  }
+
   /** Registers a consumer for a caller with these rights. */
   public static Answer<FoundConsumer> register(
       ServingCluster cluster, Optional<String> group, Permit permit) {
+    Optional<Refusal> refusal = group.flatMap(name -> queueRefusal(cluster, name));
+    if (refusal.isPresent()) {
+      return Answer.refused(refusal.get());
+    }
     return cluster
         .submit(new MetadataCommand.RegisterConsumer(group), TIMEOUT)
         .then(

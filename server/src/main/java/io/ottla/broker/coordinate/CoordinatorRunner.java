@@ -337,7 +337,11 @@ public final class CoordinatorRunner {
           refused(sender, refused.detail());
           round.settle(RoundFate.REFUSED);
         }
-        case Outcome.Known _, Outcome.ByIds _, Outcome.Repeated _, Outcome.Done _ ->
+        case Outcome.Known _,
+            Outcome.ByIds _,
+            Outcome.Worked _,
+            Outcome.Repeated _,
+            Outcome.Done _ ->
             throw new IllegalStateException("nothing was claimed");
         case Outcome.Unknown outcome -> unknown = Optional.of(outcome.detail());
       }

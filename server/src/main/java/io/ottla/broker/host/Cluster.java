@@ -307,6 +307,11 @@ public final class Cluster implements ServingCluster {
   }
 
   @Override
+  public double queueMemoryUsed() {
+    return producerMemory().usedByQueues();
+  }
+
+  @Override
   public int mostIds() {
     return producerMemory().mostIds();
   }

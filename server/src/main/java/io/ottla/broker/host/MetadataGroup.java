@@ -145,7 +145,8 @@ final class MetadataGroup {
           MetadataCommand.FinishRestore _,
           MetadataCommand.AbandonRestore _,
           MetadataCommand.PutTopics _,
-          MetadataCommand.SkipIds _ ->
+          MetadataCommand.SkipIds _,
+          MetadataCommand.ReplaceQueue _ ->
           true;
       case MetadataCommand.AlterTopic _,
           MetadataCommand.RegisterConsumer _,

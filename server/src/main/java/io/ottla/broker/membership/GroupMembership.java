@@ -157,7 +157,8 @@ public final class GroupMembership {
       ServingCluster cluster, String group, List<String> topics) {
     return ConsumerRegistration.groupRefusal(Optional.of(group))
         .or(() -> directory.permit().refusalOfGroup(cluster.name(), group))
-        .or(() -> directory.permit().refusalOfTopics(cluster.name(), topics, group));
+        .or(() -> directory.permit().refusalOfTopics(cluster.name(), topics, group))
+        .or(() -> ConsumerRegistration.queueRefusal(cluster, group));
   }
 
   private Optional<Refusal> forbidden(ServingCluster cluster, ClassicRequest request) {

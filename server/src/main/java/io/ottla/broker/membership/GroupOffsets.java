@@ -136,7 +136,8 @@ public final class GroupOffsets {
 
   private Optional<Refusal> refusal(ServingCluster cluster, String group) {
     return ConsumerRegistration.groupRefusal(Optional.of(group))
-        .or(() -> directory.permit().refusalOfGroup(cluster.name(), group));
+        .or(() -> directory.permit().refusalOfGroup(cluster.name(), group))
+        .or(() -> ConsumerRegistration.queueRefusal(cluster, group));
   }
 
   private Answer<Topic> check(ServingCluster cluster, String group, KafkaCommit commit) {

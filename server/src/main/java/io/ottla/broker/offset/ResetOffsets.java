@@ -6,6 +6,7 @@ import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.coordinate.ClusterTopics;
 import io.ottla.broker.coordinate.ConsumerLookup;
 import io.ottla.broker.coordinate.ConsumerLookup.FoundConsumer;
+import io.ottla.broker.coordinate.ConsumerRegistration;
 import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.coordinate.GroupRefusals;
 import io.ottla.broker.coordinate.LeaderWait;
@@ -52,6 +53,11 @@ final class ResetOffsets {
     }
     return directory
         .topicIn(request.cluster(), request.topic(), Optional.of(request.group()))
+        .then(
+            found ->
+                ConsumerRegistration.queueRefusal(found.cluster(), request.group())
+                    .<Answer<TopicRef>>map(Answer::refused)
+                    .orElse(Answer.ok(found)))
         .then(
             found ->
                 LeaderWait.in(found.cluster(), () -> targets(found, request))

@@ -21,7 +21,7 @@ record AppendRefusals(ServingCluster cluster, Topic topic) {
   Refusal of(Outcome outcome, int partition) {
     String where = "partition " + partition + " of topic " + topic.name() + ": ";
     return switch (outcome) {
-      case Appended _, Outcome.ByIds _, Outcome.Done _ ->
+      case Appended _, Outcome.ByIds _, Outcome.Worked _, Outcome.Done _ ->
           throw new IllegalStateException("an appended share has no refusal");
       case Known known -> sequenceReused(partition);
       case Repeated repeated -> throw new IllegalStateException("only finished batches repeat so");
@@ -72,6 +72,7 @@ record AppendRefusals(ServingCluster cluster, Topic topic) {
     return switch (outcome.reason()) {
       case NO_LEADER, TERM_CHANGED -> retriable(RefusalCode.NO_LEADER, detail).notAppended();
       case OVERLOADED -> retriable(RefusalCode.OVERLOADED, detail).notAppended();
+      case TOO_MANY_DELAYED -> retriable(RefusalCode.TOO_MANY_DELAYED, detail).notAppended();
       case DISK_FULL -> retriable(RefusalCode.DISK_FULL, detail).notAppended();
       case TIMED_OUT, FAILED -> retriable(RefusalCode.NOT_COMMITTED, detail).notAppended();
       case CLOSED -> retriable(RefusalCode.NOT_READY, detail).notAppended();

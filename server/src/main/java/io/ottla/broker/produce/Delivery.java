@@ -8,6 +8,7 @@ import io.ottla.broker.produce.ProduceEvents.ProduceCounts;
 import io.ottla.broker.sequence.ProducerClaim;
 import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.serve.ServingCluster;
+import io.ottla.broker.store.LedReplica;
 import io.ottla.broker.store.Outcome;
 import io.ottla.broker.store.Outcome.Appended;
 import io.ottla.broker.store.Outcome.Known;
@@ -15,6 +16,7 @@ import io.ottla.broker.store.Outcome.NotAppended;
 import io.ottla.broker.store.Outcome.Reason;
 import io.ottla.broker.store.Outcome.Repeated;
 import io.ottla.broker.store.Outcome.Unknown;
+import io.ottla.groups.queue.QueueTable;
 import io.ottla.metadata.Topic;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -78,8 +80,8 @@ final class Delivery {
 
   /**
    * Delivers the shares and returns their outcomes, in the order of the shares. If a share is too
-   * large, or there is no disk space for it, nothing is sent. The element of that share then says
-   * so, and the other elements are null.
+   * large, or there is no room for it, nothing is sent. The element of that share then says so, and
+   * the other elements are null.
    */
   List<@Nullable Outcome> deliver() {
     long startNanos = System.nanoTime();
@@ -87,6 +89,10 @@ final class Delivery {
       Optional<String> shortage = dataGroup(k).shortage();
       if (shortage.isPresent()) {
         outcomes[k] = new NotAppended(Reason.DISK_FULL, shortage.get());
+        return Arrays.asList(outcomes);
+      }
+      if (!hasRoomForDelays(k)) {
+        outcomes[k] = new NotAppended(Reason.TOO_MANY_DELAYED, "too many events are delayed");
         return Arrays.asList(outcomes);
       }
     }
@@ -108,6 +114,16 @@ final class Delivery {
     counts.nanos().addSince(startNanos);
     countAppended();
     return Arrays.asList(outcomes);
+  }
+
+  /** Delays may fill half of the memory of queues, since each queue copies those that it meets. */
+  private boolean hasRoomForDelays(int k) {
+    int more = shares.get(k).delays().size();
+    LedReplica led = more == 0 ? null : dataGroup(k).ledHere().orElse(null);
+    return led == null
+        || (cluster.queueMemoryUsed() < 0.5
+            && led.queues().delayedRuns(topic.id(), shares.get(k).partition()) + more
+                <= QueueTable.MOST_DELAYED_RUNS);
   }
 
   private void countAppended() {
@@ -182,7 +198,8 @@ final class Delivery {
    */
   private Outcome combineWithEarlier(int k, Outcome outcome) {
     return switch (outcome) {
-      case Appended _, Known _, Repeated _, Outcome.ByIds _, Outcome.Done _ -> outcome;
+      case Appended _, Known _, Repeated _, Outcome.ByIds _, Outcome.Worked _, Outcome.Done _ ->
+          outcome;
       case Unknown unknown -> {
         perhapsBefore[k] = unknown;
         yield unknown;
@@ -216,13 +233,15 @@ final class Delivery {
 
   private boolean isToSend(int k) {
     return switch (outcomes[k]) {
-      case Appended _, Known _, Repeated _, Outcome.ByIds _, Outcome.Done _ -> false;
+      case Appended _, Known _, Repeated _, Outcome.ByIds _, Outcome.Worked _, Outcome.Done _ ->
+          false;
       case Unknown unknown -> shares.get(k).claim().orElse(null) instanceof ProducerClaim;
       case NotAppended notAppended ->
           switch (notAppended.reason()) {
             case NO_LEADER, TERM_CHANGED -> true;
             case NO_SUCH_PARTITION -> cluster.view().topic(topic.id()).isPresent();
             case OVERLOADED,
+                TOO_MANY_DELAYED,
                 DISK_FULL,
                 TOO_LARGE,
                 INVALID_BATCH,

@@ -113,7 +113,7 @@ public final class DecodedBatch {
    * Returns the index of the first record at or after the offset, or the number of records if there
    * is none.
    */
-  int indexOf(long offset) {
+  public int indexOf(long offset) {
     int low = 0;
     int high = records.size();
     while (low < high) {

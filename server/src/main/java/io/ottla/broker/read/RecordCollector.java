@@ -85,7 +85,7 @@ public final class RecordCollector {
   }
 
   /** Returns the size of all keys, values and headers that were taken. */
-  long takenBytes() {
+  public long takenBytes() {
     return takenBytes;
   }
 
@@ -107,7 +107,8 @@ public final class RecordCollector {
     return to;
   }
 
-  private boolean fits(StoredRecord record) {
+  /** Takes the record if it fits, and returns whether it did. */
+  public boolean fits(StoredRecord record) {
     if (record.offset() >= untilOffset) {
       reachedUntil = true;
       return false;

@@ -8,9 +8,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * The heap memory for what the partitions of all replicas in this process remember of their
- * producers and of ids. It knows its limit and the amount in use, and holds the objects that
- * replicas share. Thread-safe.
+ * The heap memory for what the partitions of all replicas in this process remember of producers,
+ * ids and queues. It knows its limit and the amount in use, and holds the objects that replicas
+ * share. Thread-safe.
  *
  * <h2>What is counted</h2>
  *
@@ -47,7 +47,7 @@ public final class ProducerMemory {
   public long heldBytes() {
     long held = 0;
     for (StoreMemory share : shares) {
-      held += share.heldBytes.get();
+      held += share.heldBytes.get() + share.queueBytes;
     }
     return held;
   }
@@ -79,6 +79,11 @@ public final class ProducerMemory {
     return Math.clamp(storeBytes / IdWindow.HEAP_BYTES_PER_ID, 1, MOST_IDS);
   }
 
+  /** Returns the part of their memory that all queues use. They have a third of the whole. */
+  public double usedByQueues() {
+    return 3.0 * shares.stream().mapToLong(one -> one.queueBytes).sum() / limitBytes.getAsLong();
+  }
+
   /** Opens the share of one store, which counts until it is closed. */
   public StoreMemory open() {
     StoreMemory share = new StoreMemory();
@@ -93,7 +98,13 @@ public final class ProducerMemory {
   public final class StoreMemory implements AutoCloseable {
     private final AtomicLong heldBytes = new AtomicLong();
 
+    private volatile long queueBytes;
+
     private StoreMemory() {}
+
+    public void holdForQueues(long bytes) {
+      queueBytes = bytes;
+    }
 
     public void add(long bytes) {
       if (bytes != 0) {

@@ -116,4 +116,9 @@ public interface ServingCluster {
 
   /** Returns the number of ids that the partitions of one data group may remember together. */
   int mostIds();
+
+  /** Returns the part of their memory that the queues of this process use; 1 is all of it. */
+  default double queueMemoryUsed() {
+    return 0;
+  }
 }

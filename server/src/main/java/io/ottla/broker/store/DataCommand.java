@@ -2,6 +2,9 @@ package io.ottla.broker.store;
 
 import io.ottla.broker.sequence.Claim;
 import io.ottla.broker.sequence.IdWindow;
+import io.ottla.groups.queue.QueueChange;
+import io.ottla.groups.queue.QueueTable.Delay;
+import io.ottla.groups.queue.QueueTable.QueueKey;
 import io.ottla.log.Compaction;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -28,9 +31,23 @@ public sealed interface DataCommand {
    *
    * @param batch one finished record batch, which nobody changes; its base offset means nothing
    * @param claim the claim by which a retry is recognized; empty without a producer and without ids
+   * @param delays the records that queues give only later, in their order
    */
-  record Append(UUID topicId, int partition, ByteBuffer batch, Optional<Claim> claim)
-      implements OfPartition {}
+  record Append(
+      UUID topicId, int partition, ByteBuffer batch, Optional<Claim> claim, List<Delay> delays)
+      implements OfPartition {
+    public Append(UUID topicId, int partition, ByteBuffer batch, Optional<Claim> claim) {
+      this(topicId, partition, batch, claim, List.of());
+    }
+  }
+
+  /** Changes the state of a queue by the bytes of a {@link QueueChange}. */
+  record OfQueue(UUID topicId, int partition, long source, ByteBuffer change)
+      implements OfPartition {
+    public OfQueue(QueueKey key, QueueChange change) {
+      this(key.topicId(), key.partition(), key.source(), ByteBuffer.wrap(change.toBytes()));
+    }
+  }
 
   /** Creates an empty partition. A partition that exists stays as it is. */
   record CreatePartition(UUID topicId, String topicName, int partition, PartitionConfig config)

@@ -16,10 +16,12 @@ import io.ottla.broker.store.DataCommand.DropPartition;
 import io.ottla.broker.store.DataCommand.ExpireProducers;
 import io.ottla.broker.store.DataCommand.ForgetKafkaProducers;
 import io.ottla.broker.store.DataCommand.OfPartition;
+import io.ottla.broker.store.DataCommand.OfQueue;
 import io.ottla.broker.store.DataCommand.RestoreIds;
 import io.ottla.broker.store.DataCommand.RestorePartition;
 import io.ottla.broker.store.DataCommand.ShortenProducers;
 import io.ottla.broker.store.DataCommand.TrimFront;
+import io.ottla.groups.queue.QueueTable.Delay;
 import io.ottla.log.Compaction;
 import io.ottla.log.KeptOffsets;
 import io.ottla.log.batch.Compression;
@@ -40,7 +42,7 @@ import java.util.UUID;
  * <pre>{@code
  * byte version = 1 | int count | count × command                      big-endian
  * command   byte kind | int bodyBytes | body
- * body of 1 to 6, 9, 10, 12 long topicId msb, lsb | int partition | rest
+ * body of 1 to 6, 9, 10, 12 to 14 long topicId msb, lsb | int partition | rest
  * rest of   1 append    byte claim = 0 | batch
  *                       byte claim = 2 | long producerId | short epoch | byte 0 | long sequence
  *                                      | mark before | mark after | long timestampMs | batch
@@ -56,6 +58,8 @@ import java.util.UUID;
  *           9 restore   long firstOffset | config | topic name, UTF-8
  *           10 at       long baseOffset | batch
  *           12 ids      int mostIds | IdWindow
+ *           13 delayed  int count | count × (int first | int end | long delayMs) | rest of 1
+ *           14 queue    long source | QueueChange
  * body of 7 expire      int count | count × long producerId
  *         8 shorten     long usedBeforeMs | int keep
  *         11 forget     long idleBeforeMs
@@ -103,12 +107,19 @@ public final class DataEntry {
   private static final byte APPEND_AT = 10;
   private static final byte FORGET = 11;
   private static final byte RESTORE_IDS = 12;
+  private static final byte APPEND_DELAYED = 13;
+  private static final byte QUEUE = 14;
 
   private DataEntry() {}
 
   /** Returns the number of bytes that one more command takes. */
   public static int sizeBytes(DataCommand command) {
     return COMMAND_HEADER_BYTES + bodyBytes(command);
+  }
+
+  /** Returns the number of bytes that delays add to an append. */
+  public static int sizeBytes(List<Delay> delays) {
+    return delays.isEmpty() ? 0 : Integer.BYTES + delays.size() * (2 * Integer.BYTES + Long.BYTES);
   }
 
   private static int bodyBytes(DataCommand command) {
@@ -122,7 +133,9 @@ public final class DataEntry {
 
   private static int restBytes(OfPartition command) {
     return switch (command) {
-      case Append append -> 1 + claimBytes(append.claim()) + append.batch().remaining();
+      case Append append ->
+          sizeBytes(append.delays()) + 1 + claimBytes(append.claim()) + append.batch().remaining();
+      case OfQueue queue -> Long.BYTES + queue.change().remaining();
       case CreatePartition create ->
           CONFIG_BYTES + create.topicName().getBytes(StandardCharsets.UTF_8).length;
       case RestorePartition restore -> Long.BYTES + restBytes(restore.creation());
@@ -164,7 +177,8 @@ public final class DataEntry {
   private static void write(DataCommand command, ByteBuffer out) {
     out.put(
         switch (command) {
-          case Append append -> APPEND;
+          case Append append -> append.delays().isEmpty() ? APPEND : APPEND_DELAYED;
+          case OfQueue queue -> QUEUE;
           case CreatePartition create -> CREATE;
           case RestorePartition restore -> RESTORE;
           case AppendAt append -> APPEND_AT;
@@ -194,7 +208,12 @@ public final class DataEntry {
     out.putLong(topicId.getMostSignificantBits()).putLong(topicId.getLeastSignificantBits());
     out.putInt(command.partition());
     switch (command) {
+      case OfQueue queue -> out.putLong(queue.source()).put(queue.change().duplicate());
       case Append append -> {
+        if (!append.delays().isEmpty()) {
+          out.putInt(append.delays().size());
+          append.delays().forEach(d -> out.putInt(d.first()).putInt(d.end()).putLong(d.delayMs()));
+        }
         writeClaim(append.claim(), out);
         out.put(append.batch().duplicate());
       }
@@ -311,10 +330,15 @@ public final class DataEntry {
     UUID topicId = new UUID(body.getLong(), body.getLong());
     int partition = body.getInt();
     return switch (kind) {
-      case APPEND -> {
+      case APPEND, APPEND_DELAYED -> {
+        List<Delay> delays = new ArrayList<>();
+        for (int left = kind == APPEND ? 0 : body.getInt(); left > 0; left--) {
+          delays.add(new Delay(body.getInt(), body.getInt(), body.getLong()));
+        }
         Optional<Claim> claim = readClaim(body);
-        yield new Append(topicId, partition, rest(body), claim);
+        yield new Append(topicId, partition, rest(body), claim, delays);
       }
+      case QUEUE -> new OfQueue(topicId, partition, body.getLong(), rest(body));
       case CREATE -> {
         PartitionConfig config = readConfig(body);
         yield new CreatePartition(topicId, text(body), partition, config);

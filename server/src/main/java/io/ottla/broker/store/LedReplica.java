@@ -4,6 +4,7 @@ import io.ottla.broker.sequence.IdWindow;
 import io.ottla.broker.sequence.ProducerClaim.ProducerKey;
 import io.ottla.broker.store.DataCommand.ForgetKafkaProducers;
 import io.ottla.broker.store.DataCommand.ShortenProducers;
+import io.ottla.groups.queue.QueueTable;
 import io.ottla.groups.state.GroupView;
 import java.util.Collection;
 import java.util.List;
@@ -34,6 +35,9 @@ public interface LedReplica {
 
   /** Returns the consumer groups that the data group coordinates. */
   GroupView groups();
+
+  /** Returns the states of queues in the group's partitions. */
+  QueueTable queues();
 
   /**
    * Returns the time at which each remembered producer last sent something, by producer id. The

@@ -2,6 +2,7 @@ package io.ottla.broker.store;
 
 import io.ottla.broker.sequence.IdWindow;
 import io.ottla.broker.sequence.SequenceProgress;
+import io.ottla.groups.queue.QueueState.WorkResult;
 import io.ottla.log.batch.RecordBatch;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +39,9 @@ public sealed interface Outcome {
 
   /** A control command was carried out, now or earlier. */
   record Done() implements Outcome {}
+
+  /** A queue has applied acks, and has given events. */
+  record Worked(WorkResult result) implements Outcome {}
 
   /**
    * The share is on disk at a majority of the replicas, and the leader shows it to readers.
@@ -97,6 +101,8 @@ public sealed interface Outcome {
     TERM_CHANGED,
     /** Too many bytes are queued; the same request may succeed in a second. */
     OVERLOADED,
+    /** The partition has no room for more delayed events. */
+    TOO_MANY_DELAYED,
     /**
      * The disks of too many of the group's brokers are full; the same request may succeed once they
      * have space.

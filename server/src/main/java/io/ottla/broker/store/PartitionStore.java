@@ -13,12 +13,17 @@ import io.ottla.broker.store.DataCommand.CreatePartition;
 import io.ottla.broker.store.DataCommand.DropPartition;
 import io.ottla.broker.store.DataCommand.ExpireProducers;
 import io.ottla.broker.store.DataCommand.ForgetKafkaProducers;
+import io.ottla.broker.store.DataCommand.OfQueue;
 import io.ottla.broker.store.DataCommand.RestoreIds;
 import io.ottla.broker.store.DataCommand.RestorePartition;
 import io.ottla.broker.store.DataCommand.ShortenProducers;
 import io.ottla.broker.store.DataCommand.TrimFront;
 import io.ottla.broker.store.PartitionDirectories.Owned;
 import io.ottla.disk.Disk;
+import io.ottla.groups.queue.QueueChange;
+import io.ottla.groups.queue.QueueTable;
+import io.ottla.groups.queue.QueueTable.Delay;
+import io.ottla.groups.queue.QueueTable.QueueKey;
 import io.ottla.groups.state.GroupTable;
 import io.ottla.groups.state.GroupView;
 import io.ottla.log.PartitionLog;
@@ -50,8 +55,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The replica of one data group on one broker. It has the files of its partitions, and what these
- * remember of producers and of ids. It also has the consumer groups that its partition of {@code
- * __consumer_offsets} records.
+ * remember of producers, ids and queues. It also has the consumer groups that its partition of
+ * {@code __consumer_offsets} records.
  *
  * <h2>On disk</h2>
  *
@@ -95,6 +100,7 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
 
   private final StoreProducers producers = new StoreProducers(partitions.values());
   private final StoreIds ids;
+  private final QueueTable queues = new QueueTable();
 
   /** The directories of dropped partitions that a checkpoint may still name. */
   private final Queue<String> doomed = new ConcurrentLinkedQueue<>();
@@ -215,6 +221,11 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
   }
 
   @Override
+  public QueueTable queues() {
+    return queues;
+  }
+
+  @Override
   public GroupView groups() {
     return groups;
   }
@@ -232,7 +243,8 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
     StoreCheckpoint saved =
         checkpoint.isPresent()
             ? StoreCheckpoint.read(group, checkpoint.get())
-            : new StoreCheckpoint(group, List.of(), new ForgottenProducers(), new byte[0]);
+            : new StoreCheckpoint(
+                group, List.of(), new ForgottenProducers(), new byte[0], new byte[0]);
     List<Owned> found = directories.rescan(group);
     for (StoreCheckpoint.PartitionCheckpoint part : saved.parts()) {
       PartitionReplica replica = opener.restore(part, found);
@@ -248,6 +260,8 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
       }
     }
     producers.restore(saved.forgotten());
+    queues.load(saved.queueTable());
+    memory.holdForQueues(queues.heapBytes());
     if (saved.groupTable().length > 0) {
       groups.load(saved.groupTable());
     }
@@ -267,6 +281,7 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
     List<DataCommand> commands = DataEntry.decode(entry.payload());
     List<Outcome> results = new ArrayList<>(commands.size());
     ids.expire(entry.appendTimeMs());
+    queues.advanceTo(entry.appendTimeMs());
     for (DataCommand command : commands) {
       results.add(
           switch (command) {
@@ -280,6 +295,7 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
                     entry.index() << ORDINAL_BITS | results.size());
             case AppendAt append -> appendAt(append, entry);
             case RestoreIds restore -> restoreIds(restore, entry);
+            case OfQueue queue -> changeQueue(queue);
             case AlterPartition alter -> alter(alter);
             case DropPartition drop -> drop(drop);
             case TrimFront trim -> trim(trim);
@@ -289,7 +305,22 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
             case ForgetKafkaProducers forget -> producers.forget(forget);
           });
     }
+    memory.holdForQueues(queues.heapBytes());
     return Collections.unmodifiableList(results);
+  }
+
+  private Outcome changeQueue(OfQueue command) throws IOException {
+    PartitionReplica replica = find(command.topicId(), command.partition());
+    if (replica == null) {
+      return Outcome.NO_SUCH_PARTITION;
+    }
+    QueueKey key = new QueueKey(command.topicId(), command.partition(), command.source());
+    QueueChange change = QueueChange.read(command.change());
+    var result = queues.apply(key, change, replica.startOffset(), replica.endOffset());
+    if (change instanceof QueueChange.Open) {
+      listener.appended(key.topicId(), key.partition(), replica.endOffset());
+    }
+    return result.<Outcome>map(Outcome.Worked::new).orElse(Outcome.DONE);
   }
 
   private Outcome append(Append append, Entry entry) throws IOException {
@@ -329,6 +360,9 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
             : append.batch();
     long baseOffset = replica.log().append(bytes, (int) entry.term(), entry.appendTimeMs());
     producers.appended(replica, append.claim(), batch, baseOffset, entry.appendTimeMs());
+    for (Delay delay : append.delays()) {
+      queues.delay(append.topicId(), append.partition(), baseOffset, delay);
+    }
     if (replica.topicName().equals(Names.CONSUMER_OFFSETS)) {
       applyToGroups(batch);
     }
@@ -404,6 +438,7 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
       replica.producers().release();
       replica.kafkaProducers().release();
       ids.drop(id(replica.metadata()));
+      queues.drop(drop.topicId(), drop.partition());
       try {
         replica.log().close();
         replica.movedAside(directories.moveAside(replica.directoryName(), replica.metadata()));
@@ -428,6 +463,7 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
     PartitionLog log = replica.log();
     if (trim.newStartOffset() > log.startOffset()) {
       log.trimFront(Math.min(trim.newStartOffset(), log.endOffset()));
+      queues.trim(trim.topicId(), trim.partition(), log.startOffset());
     }
     return Outcome.DONE;
   }
@@ -466,8 +502,8 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
               replica.kafkaProducers().snapshot(),
               ids.snapshot(id(replica.metadata()), Long.MAX_VALUE)));
     }
-    return new StoreCapture(
-        group, disk, directories, parts, groups.capture(), producers.forgotten(), doomed);
+    var tables = new StoreCapture.CapturedTables(groups.capture(), queues.toBytes());
+    return new StoreCapture(group, disk, directories, parts, tables, producers.forgotten(), doomed);
   }
 
   @Override

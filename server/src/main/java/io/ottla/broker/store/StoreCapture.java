@@ -24,7 +24,7 @@ final class StoreCapture implements ReplicatedState.Capture {
   private final Disk disk;
   private final PartitionDirectories directories;
   private final List<PartitionCapture> parts;
-  private final GroupTable.Snapshot groups;
+  private final CapturedTables tables;
   private final ForgottenProducers forgotten;
   private final Queue<String> allDoomed;
   private final List<String> doomed;
@@ -38,6 +38,10 @@ final class StoreCapture implements ReplicatedState.Capture {
       KafkaProducers.Snapshot kafkaProducers,
       List<IdWindow.Snapshot> ids) {}
 
+  /** The consumer groups and the queues at that index. */
+  @SuppressWarnings("ArrayRecordComponent") // handed on, never compared
+  record CapturedTables(GroupTable.Snapshot groups, byte[] queues) {}
+
   /**
    * Creates a capture.
    *
@@ -49,14 +53,14 @@ final class StoreCapture implements ReplicatedState.Capture {
       Disk disk,
       PartitionDirectories directories,
       List<PartitionCapture> parts,
-      GroupTable.Snapshot groups,
+      CapturedTables tables,
       ForgottenProducers forgotten,
       Queue<String> allDoomed) {
     this.group = group;
     this.disk = disk;
     this.directories = directories;
     this.parts = parts;
-    this.groups = groups;
+    this.tables = tables;
     this.forgotten = forgotten;
     this.allDoomed = allDoomed;
     this.doomed = List.copyOf(allDoomed);
@@ -121,7 +125,8 @@ final class StoreCapture implements ReplicatedState.Capture {
               part.kafkaProducers(),
               part.ids()));
     }
-    return new StoreCheckpoint(group, states, forgotten, groups.toBytes()).toBytes();
+    return new StoreCheckpoint(group, states, forgotten, tables.groups().toBytes(), tables.queues())
+        .toBytes();
   }
 
   @Override

@@ -38,13 +38,18 @@ import java.util.UUID;
  *                     there are none
  * tag 5  ids          up to its end: long topicId msb, lsb | int partition | a piece of its
  *                     IdWindow, sorted likewise. Missing if there are none
+ * tag 6  queues       QueueTable. Missing if there are neither queues nor delays
  * }</pre>
  *
  * The bytes are the same on every replica. The checkpoint file that contains them has the checksum.
  */
 @SuppressWarnings("ArrayRecordComponent") // handed on, never compared
 record StoreCheckpoint(
-    int group, List<PartitionCheckpoint> parts, ForgottenProducers forgotten, byte[] groupTable) {
+    int group,
+    List<PartitionCheckpoint> parts,
+    ForgottenProducers forgotten,
+    byte[] groupTable,
+    byte[] queueTable) {
   private static final byte VERSION = 2;
   private static final int HEADER_BYTES = 1 + Integer.BYTES;
   private static final int SECTION_HEADER_BYTES = 1 + Integer.BYTES;
@@ -53,6 +58,7 @@ record StoreCheckpoint(
   private static final byte PRODUCERS = 3;
   private static final byte KAFKA_PRODUCERS = 4;
   private static final byte IDS = 5;
+  private static final byte QUEUES = 6;
   private static final Comparator<PartitionCheckpoint> ORDER =
       Comparator.<PartitionCheckpoint, UUID>comparing(part -> part.metadata().topicId())
           .thenComparingInt(part -> part.metadata().partition());
@@ -93,6 +99,9 @@ record StoreCheckpoint(
     }
     if (sorted.stream().anyMatch(part -> !part.ids().isEmpty())) {
       sections.add(new Section(IDS, out -> writeIds(sorted, out)));
+    }
+    if (queueTable.length > 0) {
+      sections.add(new Section(QUEUES, out -> out.write(queueTable)));
     }
     try {
       int[] bodyBytes = new int[sections.size()];
@@ -211,6 +220,7 @@ record StoreCheckpoint(
   static StoreCheckpoint read(int group, byte[] bytes) throws IOException {
     List<PartitionCheckpoint> parts = List.of();
     byte[] groupTable = new byte[0];
+    byte[] queueTable = new byte[0];
     ForgottenProducers forgotten = new ForgottenProducers();
     Map<PartitionId, PartitionProducers.Snapshot> producers = Map.of();
     Map<PartitionId, KafkaProducers.Snapshot> kafkaProducers = Map.of();
@@ -230,6 +240,7 @@ record StoreCheckpoint(
       switch (tag) {
         case PARTITIONS -> parts = readPartitions(group, section(in, bytes, bodyBytes));
         case GROUPS -> groupTable = in.readNBytes(bodyBytes);
+        case QUEUES -> queueTable = in.readNBytes(bodyBytes);
         case PRODUCERS -> {
           DataInputStream section = section(in, bytes, bodyBytes);
           forgotten = new ForgottenProducers(ExpiredProducers.readFrom(section), forgotten.kafka());
@@ -256,7 +267,7 @@ record StoreCheckpoint(
               kafkaProducers.getOrDefault(id, KafkaProducers.Snapshot.EMPTY),
               ids.getOrDefault(id, List.of())));
     }
-    return new StoreCheckpoint(group, whole, forgotten, groupTable);
+    return new StoreCheckpoint(group, whole, forgotten, groupTable, queueTable);
   }
 
   /** Returns a stream of only the next bytes, which are not copied. */

@@ -6,11 +6,14 @@ import io.ottla.broker.store.DataCommand;
 import io.ottla.broker.store.LedReplica;
 import io.ottla.broker.store.PartitionConfig;
 import io.ottla.broker.store.PartitionId;
+import io.ottla.groups.queue.QueueChange;
+import io.ottla.groups.queue.QueueTable.QueueKey;
 import io.ottla.loop.Activity;
 import io.ottla.loop.Loop;
 import io.ottla.loop.Nudge;
 import io.ottla.metadata.ClusterView;
 import io.ottla.metadata.MetadataCommand;
+import io.ottla.metadata.Queue.QueueSource;
 import io.ottla.metadata.Topic;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,10 +29,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes each data group hold exactly the partitions that the metadata wants. It compares the
- * leader's partitions with the view, and submits idempotent creates, alterations and drops until
- * they match. Each cluster has one thread for this. It runs a pass after each change, and once a
- * second while the deployment is active.
+ * Makes each data group hold exactly the partitions and queues that the metadata wants. It compares
+ * the leader's partitions with the view, and submits idempotent creates, alterations and drops
+ * until they match. Each cluster has one thread for this. It runs a pass after each change, and
+ * once a second while the deployment is active.
  *
  * <p>Always true: a partition is dropped only if its topic can never be visible again. The metadata
  * knows a topic before any group has its partitions, also one that is being restored, and its UUID
@@ -190,6 +193,10 @@ public final class Reconciler implements AutoCloseable {
       }
       commands = difference(group.number(), present, cluster.view());
     }
+    commands.addAll(queueDifference(group.number(), led.get().queues().keys()));
+    if (led.get().queues().wantsEntry(cluster.clock().millis())) {
+      group.accumulator().submitAndAwait(List.of());
+    }
     for (int from = 0; from < commands.size(); from += COMMANDS_PER_ENTRY) {
       List<DataCommand> part =
           commands.subList(from, Math.min(from + COMMANDS_PER_ENTRY, commands.size()));
@@ -201,6 +208,37 @@ public final class Reconciler implements AutoCloseable {
           part.size(),
           outcome);
     }
+  }
+
+  /** Returns the commands that open and close queues. A close needs the same proof as a drop. */
+  private List<DataCommand> queueDifference(int group, Set<QueueKey> present)
+      throws InterruptedException {
+    boolean closes = !wantedQueues(group).keySet().containsAll(present) && cluster.provesView();
+    Map<QueueKey, QueueChange> changes = wantedQueues(group);
+    for (QueueKey key : present) {
+      if (changes.remove(key) == null && closes) {
+        changes.put(key, new QueueChange.Close());
+      }
+    }
+    List<DataCommand> commands = new ArrayList<>();
+    changes.forEach((key, change) -> commands.add(new DataCommand.OfQueue(key, change)));
+    return commands;
+  }
+
+  private Map<QueueKey, QueueChange> wantedQueues(int group) {
+    ClusterView view = cluster.view();
+    Map<QueueKey, QueueChange> wanted = new HashMap<>();
+    for (QueueSource source : view.queues().stream().flatMap(q -> q.sources().stream()).toList()) {
+      Topic topic = view.topic(source.topic()).orElse(null);
+      for (int partition = 0; topic != null && partition < topic.partitions(); partition++) {
+        if (topic.groupOfPartition().get(partition) == group) {
+          wanted.put(
+              new QueueKey(topic.id(), partition, source.id()),
+              new QueueChange.Open(source.startOffset(topic, partition), false));
+        }
+      }
+    }
+    return wanted;
   }
 
   /**

@@ -3,6 +3,7 @@ package io.ottla.http.backup;
 import static io.ottla.access.right.Action.OPERATE;
 import static io.ottla.http.request.RequestHandler.orProblem;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.ottla.broker.UseCases;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.backup.BackupCluster;
@@ -78,7 +79,12 @@ public final class BackupRoutes {
     return Reply.archive(backup.fileName(), new BackupBody(backup));
   }
 
-  record RestoredJson(String cluster, List<String> topics, long groups, List<String> leftOut) {}
+  record RestoredJson(
+      String cluster,
+      List<String> topics,
+      long groups,
+      List<String> leftOut,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> missingQueues) {}
 
   /** {@code POST /restore}: restores topics from the backup in the body, while it arrives. */
   private Reply restore(Request request, ArrivingBody body)
@@ -93,7 +99,11 @@ public final class BackupRoutes {
     return Reply.json(
         201,
         new RestoredJson(
-            restored.cluster(), restored.topics(), restored.groups(), restored.leftOut()));
+            restored.cluster(),
+            restored.topics(),
+            restored.groups(),
+            restored.leftOut(),
+            restored.missingQueues()));
   }
 
   private void run(

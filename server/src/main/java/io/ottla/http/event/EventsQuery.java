@@ -69,12 +69,6 @@ final class EventsQuery {
   private static final int MAX_EVENTS = 100_000;
   private static final int DEFAULT_BYTES = 1024 * 1024;
   private static final int MAX_BYTES = 16 * 1024 * 1024;
-  private static final int MAX_WAIT_MS = 60_000;
-
-  /**
-   * The longest wait. It is shorter than 60 seconds, after which proxies end an unanswered request.
-   */
-  private static final int LONGEST_WAIT_MS = 55_000;
 
   private static final int DEFAULT_COMMIT_INTERVAL_MS = 1_000;
   private static final int MAX_COMMIT_INTERVAL_MS = 3_600_000;
@@ -149,8 +143,7 @@ final class EventsQuery {
             .integer("max_events", 1, MAX_EVENTS)
             .orElse(follows ? STREAM_EVENTS : DEFAULT_EVENTS),
         follows ? Math.min(maxBytes, DEFAULT_BYTES) : maxBytes,
-        Duration.ofMillis(
-            Math.min(fields.integer("wait_ms", 0, MAX_WAIT_MS).orElse(0), LONGEST_WAIT_MS)),
+        fields.maxWait(),
         request.memory().answer());
   }
 

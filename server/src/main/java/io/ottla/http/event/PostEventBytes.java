@@ -35,7 +35,7 @@ public final class PostEventBytes implements RequestHandler {
   private static final String KEY_BASE64 = "key_base64";
   private static final String HEADER_PREFIX = "Ottla-Header-";
   private static final KnownFields KNOWN =
-      ProduceQuery.knownWith(Set.of(KEY, KEY_BASE64, "partition", "timestamp"));
+      ProduceQuery.knownWith(Set.of(KEY, KEY_BASE64, "partition", "timestamp", "delay_ms"));
 
   private final PostEvents.Publisher produce;
 
@@ -56,7 +56,9 @@ public final class PostEventBytes implements RequestHandler {
             key(fields),
             ByteBuffer.wrap(request.body(), 0, request.bodyLengthBytes()).slice(),
             headers(request),
-            fields.longInteger("timestamp", 0, Long.MAX_VALUE).orElse(Event.NO_TIMESTAMP));
+            fields.longInteger("timestamp", 0, Long.MAX_VALUE).orElse(Event.NO_TIMESTAMP),
+            null,
+            fields.longInteger("delay_ms", 0, Event.MAX_DELAY_MS).orElse(0));
     ProduceRequest asked =
         new ProduceRequest(
             query.cluster(),

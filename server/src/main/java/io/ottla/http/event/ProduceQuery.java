@@ -50,6 +50,7 @@ public record ProduceQuery(
           .elsewhere("id", "stands in each event, or in the header Idempotency-Key")
           .elsewhere("key_base64", IN_AN_EVENT)
           .elsewhere("timestamp", IN_AN_EVENT)
+          .elsewhere("delay_ms", IN_AN_EVENT)
           .elsewhere("value", "stands in the body")
           .elsewhere("value_base64", "stands in a JSON body")
           .elsewhere("value_text", "stands in a JSON body")

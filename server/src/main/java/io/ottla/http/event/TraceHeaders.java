@@ -53,7 +53,8 @@ public record TraceHeaders(List<Header> headers) {
         event.value(),
         List.copyOf(all),
         event.timestampMs(),
-        event.id());
+        event.id(),
+        event.delayMs());
   }
 
   /** Returns the request with these headers in each of its events. */

@@ -59,7 +59,8 @@ public final class DumpLine implements LineParser {
                   event.value(),
                   event.headers(),
                   event.timestampMs(),
-                  event.id());
+                  event.id(),
+                  event.delayMs());
         };
   }
 

@@ -37,6 +37,7 @@ final class EventParser {
   private static final int PARTITION = 1 << 7;
   private static final int VALUE_TEXT = 1 << 8;
   private static final int ID = 1 << 9;
+  private static final int DELAY = 1 << 10;
 
   /** The fields of an event. */
   static final KnownFields FIELDS =
@@ -51,7 +52,8 @@ final class EventParser {
                   "headers",
                   "header_list",
                   "timestamp",
-                  "partition"))
+                  "partition",
+                  "delay_ms"))
           .elsewhere("topic", "belongs beside the events: a request publishes to one topic");
 
   private final KnownFields known;
@@ -67,6 +69,7 @@ final class EventParser {
   private List<Header> headers = List.of();
   private long timestampMs = Event.NO_TIMESTAMP;
   private @Nullable String id;
+  private long delayMs;
   private int headersOfBody;
 
   /**
@@ -87,6 +90,7 @@ final class EventParser {
     seen = 0;
     firstField = null;
     id = null;
+    delayMs = 0;
     partition = null;
     key = null;
     value = null;
@@ -96,7 +100,7 @@ final class EventParser {
 
   /** Returns the event whose fields were read. */
   Event end() {
-    Event event = new Event(partition, key, value, headers, timestampMs);
+    Event event = new Event(partition, key, value, headers, timestampMs, null, delayMs);
     return id == null ? event : event.withId(id);
   }
 
@@ -109,6 +113,7 @@ final class EventParser {
   void field(String name) throws InvalidJsonException {
     switch (name) {
       case "id" -> readId(name);
+      case "delay_ms" -> readDelay(name);
       case "key" -> {
         see(KEY, KEY_BASE64, name);
         key = readKey(name);
@@ -157,6 +162,13 @@ final class EventParser {
                   + "\" belongs beside the events: there is one sequence per request, not per"
                   + " event.");
       default -> throw known.unknown("", name);
+    }
+  }
+
+  private void readDelay(String name) throws InvalidJsonException {
+    see(DELAY, 0, name);
+    if (parser.nextToken() != JsonToken.VALUE_NULL) {
+      delayMs = integer(parser, name, 0, Event.MAX_DELAY_MS);
     }
   }
 

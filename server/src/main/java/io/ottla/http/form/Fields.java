@@ -5,6 +5,7 @@ import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.IsoTime;
 import io.ottla.http.json.JsonTree;
 import io.ottla.http.json.KnownFields;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -30,6 +31,13 @@ public final class Fields {
    * own refusal names the partitions that the topic has.
    */
   static final int MAX_PARTITION = 1_000_000;
+
+  private static final int MAX_WAIT_MS = 60_000;
+
+  /**
+   * The longest wait. It is shorter than 60 seconds, after which proxies end an unanswered request.
+   */
+  private static final int LONGEST_WAIT_MS = 55_000;
 
   private static final int MAX_DIGITS = 18;
   private static final int MAX_NUMBER_CHARS = 40;
@@ -155,6 +163,12 @@ public final class Fields {
     return integer("partition", 0, MAX_PARTITION);
   }
 
+  /** Returns the wait that the field {@code wait_ms} asks for; zero if it was not given. */
+  public Duration maxWait() throws InvalidJsonException {
+    return Duration.ofMillis(
+        Math.min(integer("wait_ms", 0, MAX_WAIT_MS).orElse(0), LONGEST_WAIT_MS));
+  }
+
   /** Returns a finite number, with or without a fraction, if it was given. */
   public OptionalDouble number(String name) throws InvalidJsonException {
     String text =
@@ -222,6 +236,11 @@ public final class Fields {
         name,
         "must be earliest, latest, milliseconds since 1970, a date such as 2026-01-31, or a time"
             + " with a zone such as 2026-01-31T12:00:00Z");
+  }
+
+  /** Returns a list of strings, for which a single string may stand; empty if it was not given. */
+  public List<String> oneOrMoreTexts(String name) throws InvalidJsonException {
+    return values.get(name) instanceof List ? texts(name) : text(name).stream().toList();
   }
 
   /** Returns a list of strings; empty if the field was not given. */

@@ -1,9 +1,14 @@
 package io.ottla.http.metrics;
 
+import io.ottla.access.right.Action;
 import io.ottla.access.right.Rights;
 import io.ottla.broker.UseCases;
+import io.ottla.broker.answer.Answer;
 import io.ottla.broker.node.Nodes;
 import io.ottla.broker.observe.ClusterNumbers;
+import io.ottla.broker.queue.ServedQueue;
+import io.ottla.broker.serve.ServingCluster;
+import io.ottla.groups.queue.QueueState.QueueCounts;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.reply.Reply;
@@ -27,7 +32,9 @@ import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -83,6 +90,9 @@ public final class GetMetrics implements RequestHandler {
         .forEach(
             (to, until) -> scrape.add(Metric.CERTIFICATE_END, until.get().getEpochSecond(), to));
     addRequests(scrape);
+    for (ServingCluster cluster : use.servedClusters()) {
+      use.queues(Rights.ALL, Action.DESCRIBE).in(cluster).forEach(one -> addQueue(scrape, one));
+    }
     counts.kafka().ifPresent(numbers -> addKafka(scrape, numbers));
     use.observeDeployment().nodes().ifPresent(nodes -> addNodes(scrape, nodes));
     scrape.set(Metric.PRODUCE_TIME, use.produceEvents(Rights.ALL).counts().nanos());
@@ -142,6 +152,20 @@ public final class GetMetrics implements RequestHandler {
     counts.problems().all().forEach((code, n) -> scrape.add(Metric.PROBLEMS, n.sum(), code));
     scrape.add(Metric.CONNECTIONS, counts.connections());
     scrape.add(Metric.STREAMS, counts.streams());
+  }
+
+  /** Adds a queue if this node leads all its partitions. */
+  private static void addQueue(Scrape scrape, ServedQueue queue) {
+    if (queue.counts() instanceof Answer.Ok<QueueCounts>(QueueCounts n)) {
+      String cluster = queue.cluster().name();
+      String name = queue.queue().name();
+      Map.of("new", n.fresh(), "in_work", n.inWork(), "waiting", n.waiting(), "dead", n.dead())
+          .forEach((state, count) -> scrape.add(Metric.QUEUE_EVENTS, count, cluster, name, state));
+      Map.of("accepted", n.accepted(), "failed", n.failed(), "expired", n.expired())
+          .forEach((kind, count) -> scrape.add(Metric.QUEUE_OUTCOMES, count, cluster, name, kind));
+      long age = queue.oldest().map(at -> at.until(Instant.now()).toSeconds()).orElse(0L);
+      scrape.add(Metric.QUEUE_OLDEST, Math.max(0, age), cluster, name);
+    }
   }
 
   private static void addKafka(Scrape scrape, KafkaNumbers numbers) {

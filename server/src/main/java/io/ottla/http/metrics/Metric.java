@@ -30,6 +30,27 @@ enum Metric {
   CONNECTIONS(GAUGE, "ottla_http_connections", "Open connections."),
   STREAMS(GAUGE, "ottla_http_streams", "Open streams of events."),
 
+  QUEUE_EVENTS(
+      GAUGE,
+      "ottla_queue_events",
+      "Events of a queue or webhook that are new, in_work, waiting or dead.",
+      "cluster",
+      "queue",
+      "state"),
+  QUEUE_OLDEST(
+      GAUGE,
+      "ottla_queue_oldest_seconds",
+      "Age of about the oldest unfinished event, by its timestamp.",
+      "cluster",
+      "queue"),
+  QUEUE_OUTCOMES(
+      COUNTER,
+      "ottla_queue_outcomes_total",
+      "Events that were accepted, that failed, or that expired by retention.",
+      "cluster",
+      "queue",
+      "outcome"),
+
   PRODUCE_TIME(
       HISTOGRAM,
       "ottla_produce_duration_seconds",

@@ -176,6 +176,7 @@ public record Problem(
           NODE_NOT_FOUND,
           TOPIC_NOT_FOUND,
           CONSUMER_NOT_FOUND,
+          QUEUE_NOT_FOUND,
           GROUP_NOT_FOUND ->
           404;
       case CLUSTER_EXISTS,
@@ -184,6 +185,7 @@ public record Problem(
           BROKER_FAILED,
           NODE_IN_USE,
           TOPIC_EXISTS,
+          QUEUE_EXISTS,
           GROUP_ACTIVE,
           GROUP_PROTOCOL,
           NOT_ASSIGNED,
@@ -212,6 +214,8 @@ public record Problem(
           TOO_MANY_GROUPS,
           TOO_MANY_PARTITIONS,
           TOO_MANY_PRODUCERS,
+          TOO_MANY_QUEUES,
+          TOO_MANY_DELAYED,
           BACKUP_RUNNING ->
           429;
       case DAMAGED_RECORD, CLUSTER_DAMAGED -> 500;

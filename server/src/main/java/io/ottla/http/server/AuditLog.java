@@ -69,7 +69,7 @@ public final class AuditLog {
               AccessLog.remote(client),
               AccessLog.printable(head.method()),
               AccessLog.printable(head.target().path()),
-              read != null && isChange(route) ? fields(read) : "",
+              read != null && isChange(route) && !hasUrl(route) ? fields(read) : "",
               status);
       entries.add(entry);
       log(entry);
@@ -103,6 +103,11 @@ public final class AuditLog {
         .addKeyValue("fields", entry.fields())
         .addKeyValue("status", entry.status())
         .log(entry.outcome().text());
+  }
+
+  /** Returns whether the fields may have the URL of a webhook, which often is a secret. */
+  private static boolean hasUrl(@Nullable Route route) {
+    return route != null && route.segments().getFirst().equals("webhook");
   }
 
   private static boolean isChange(@Nullable Route route) {

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** The table of all routes, searched by method and path. Immutable. */
@@ -26,6 +27,9 @@ public final class RouteTable {
 
   /** The routes without parameters, by method and path. Most requests are for these. */
   private final Map<String, Map<String, Route>> fixed = new HashMap<>();
+
+  /** All routes by their first segment, which is never a parameter. */
+  private final Map<String, List<Route>> byNoun;
 
   /** The result of a search. */
   sealed interface Match {
@@ -46,6 +50,7 @@ public final class RouteTable {
   /** Creates a table of these routes. The first route that matches is taken. */
   public RouteTable(List<Route> routes) {
     this.routes = List.copyOf(routes);
+    this.byNoun = routes.stream().collect(Collectors.groupingBy(one -> one.segments().getFirst()));
     for (Route route : routes) {
       boolean hasParameters = route.segments().stream().anyMatch(s -> s.startsWith("{"));
       if (!hasParameters) {
@@ -90,7 +95,8 @@ public final class RouteTable {
   }
 
   private Match search(String method, List<String> path) {
-    List<Route> ofPath = routes.stream().filter(route -> route.matches(path)).toList();
+    List<Route> ofNoun = byNoun.getOrDefault(path.isEmpty() ? "" : path.getFirst(), List.of());
+    List<Route> ofPath = ofNoun.stream().filter(route -> route.matches(path)).toList();
     for (Route route : ofPath) {
       if (route.method().equals(method) || (method.equals("HEAD") && route.isSafe())) {
         return new Match.Found(route, parameters(route, path));

@@ -1,8 +1,11 @@
 package io.ottla.kafka.group;
 
+import io.ottla.access.right.Action;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Done;
 import io.ottla.broker.answer.Refusal;
+import io.ottla.broker.queue.Queues;
+import io.ottla.broker.serve.ServingCluster;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
@@ -31,9 +34,16 @@ final class DeleteGroups implements Handler<DeleteGroupsRequestData> {
   }
 
   private static Errors delete(Call<DeleteGroupsRequestData> call, String name) {
-    return switch (call.useCases()
-        .coordinatedGroups(call.rights())
-        .delete(call.seat().cluster(), name)) {
+    ServingCluster cluster = call.seat().cluster();
+    Queues queues = call.useCases().queues(call.rights(), Action.OPERATE);
+    Answer<Done> deleted =
+        cluster.view().queue(name).isPresent()
+            ? queues
+                .find(cluster, name)
+                .then(call.useCases().shareMembers()::ifEmpty)
+                .then(queues::delete)
+            : call.useCases().coordinatedGroups(call.rights()).delete(cluster, name);
+    return switch (deleted) {
       case Answer.Ok<Done> _ -> Errors.NONE;
       case Answer.Refused<Done>(Refusal refusal) -> GroupErrors.of(refusal.code());
     };

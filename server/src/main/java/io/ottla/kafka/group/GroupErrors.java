@@ -15,14 +15,14 @@ import org.apache.kafka.common.protocol.Errors;
  * Kafka's error codes for requests of groups. Clients look for another coordinator after some of
  * them, join again after others, and give up after the rest.
  */
-final class GroupErrors {
+public final class GroupErrors {
   private GroupErrors() {}
 
   /**
    * Returns the error of a broker that does not coordinate the group; empty if this broker does.
    * Clients then ask who does.
    */
-  static Optional<Errors> elsewhere(Seat seat, String group) {
+  public static Optional<Errors> elsewhere(Seat seat, String group) {
     int dataGroup = GroupCoordinators.dataGroupOf(group, seat.cluster().dataGroups().size());
     return seat.leads(dataGroup) ? Optional.empty() : Optional.of(Errors.NOT_COORDINATOR);
   }
@@ -52,7 +52,7 @@ final class GroupErrors {
   }
 
   /** Returns the error for the refusal of a use case. */
-  static Errors of(RefusalCode code) {
+  public static Errors of(RefusalCode code) {
     return switch (code) {
       case INVALID_REQUEST -> Errors.INVALID_GROUP_ID;
       case FORBIDDEN -> Errors.GROUP_AUTHORIZATION_FAILED;

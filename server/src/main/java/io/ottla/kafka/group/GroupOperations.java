@@ -6,7 +6,7 @@ import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.Seat;
 
 /** The rights of a caller to a group, as the bits of Kafka's operations. Stateless. */
-final class GroupOperations {
+public final class GroupOperations {
   private static final int NOT_ASKED = Integer.MIN_VALUE;
   private static final int READ = 1 << 3;
   private static final int DELETE = 1 << 6;
@@ -15,7 +15,7 @@ final class GroupOperations {
   private GroupOperations() {}
 
   /** Returns the operations, if the client has asked for them. */
-  static int of(Seat seat, Client client, String group, boolean isAsked) {
+  public static int of(Seat seat, Client client, String group, boolean isAsked) {
     return isAsked
         ? bit(seat, client, group, Action.CONSUME, READ)
             | bit(seat, client, group, Action.OPERATE, DELETE)

@@ -1,8 +1,10 @@
 package io.ottla.kafka.group;
 
+import io.ottla.access.right.Action;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.membership.CoordinatedGroup;
+import io.ottla.broker.queue.ServedQueue;
 import io.ottla.broker.serve.DataGroup;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
@@ -33,13 +35,19 @@ final class ListGroups implements Handler<ListGroupsRequestData> {
                       .setErrorCode(GroupErrors.of(refusal.code()).code())));
         }
         case Answer.Ok<List<CoordinatedGroup>>(List<CoordinatedGroup> groups) ->
-            groups.stream()
-                .map(ListGroups::listed)
-                .filter(one -> matches(call.body().statesFilter(), one.groupState()))
-                .filter(one -> matches(call.body().typesFilter(), one.groupType()))
-                .forEach(listed::add);
+            groups.stream().map(ListGroups::listed).forEach(listed::add);
       }
     }
+    for (ServedQueue queue :
+        call.useCases().queues(call.rights(), Action.DESCRIBE).in(call.seat().cluster())) {
+      if (GroupErrors.elsewhere(call.seat(), queue.queue().name()).isEmpty()) {
+        String state = call.useCases().shareMembers().of(queue).isEmpty() ? "Empty" : "Stable";
+        ListedGroup group = new ListedGroup().setProtocolType("share").setGroupType("share");
+        listed.add(group.setGroupId(queue.queue().name()).setGroupState(state));
+      }
+    }
+    listed.removeIf(one -> !matches(call.body().statesFilter(), one.groupState()));
+    listed.removeIf(one -> !matches(call.body().typesFilter(), one.groupType()));
     return new Response.Ready(
         new ListGroupsResponse(new ListGroupsResponseData().setGroups(listed)));
   }

@@ -135,7 +135,7 @@ final class ProduceAnswer {
             response.setBaseOffset(baseOffset).setLogAppendTimeMs(timeMs);
         case Repeated(long baseOffset) ->
             response.setBaseOffset(baseOffset).setLogAppendTimeMs(appendTimeMs(batch, baseOffset));
-        case Known _, Outcome.ByIds _, Outcome.Done _ ->
+        case Known _, Outcome.ByIds _, Outcome.Worked _, Outcome.Done _ ->
             throw new IllegalStateException("not the answer to a batch: " + outcomes.get(i));
         case NotAppended(Reason reason, String detail) ->
             fail(response, errorOf(reason, batch.topic(), awaited.get(i)), detail);
@@ -205,7 +205,7 @@ final class ProduceAnswer {
           seat.cluster().view().topic(topic.id()).isPresent()
               ? Errors.NOT_LEADER_OR_FOLLOWER
               : Errors.UNKNOWN_TOPIC_OR_PARTITION;
-      case OVERLOADED, TIMED_OUT, FAILED -> Errors.REQUEST_TIMED_OUT;
+      case OVERLOADED, TOO_MANY_DELAYED, TIMED_OUT, FAILED -> Errors.REQUEST_TIMED_OUT;
       case DISK_FULL -> Errors.KAFKA_STORAGE_ERROR;
       case TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
       case INVALID_BATCH, DOES_NOT_APPLY -> Errors.INVALID_RECORD;

@@ -27,7 +27,13 @@ record ApiRight(Optional<Action> action, Errors refusal) {
           needs(Action.DESCRIBE, Errors.TOPIC_AUTHORIZATION_FAILED);
       case DESCRIBE_CLUSTER, DESCRIBE_CONFIGS, DESCRIBE_LOG_DIRS ->
           needs(Action.DESCRIBE, Errors.CLUSTER_AUTHORIZATION_FAILED);
-      case FIND_COORDINATOR, DESCRIBE_GROUPS, LIST_GROUPS, CONSUMER_GROUP_DESCRIBE, OFFSET_FETCH ->
+      case FIND_COORDINATOR,
+          DESCRIBE_GROUPS,
+          LIST_GROUPS,
+          CONSUMER_GROUP_DESCRIBE,
+          SHARE_GROUP_DESCRIBE,
+          DESCRIBE_SHARE_GROUP_OFFSETS,
+          OFFSET_FETCH ->
           needs(Action.DESCRIBE, Errors.GROUP_AUTHORIZATION_FAILED);
       case FETCH -> needs(Action.CONSUME, Errors.TOPIC_AUTHORIZATION_FAILED);
       case JOIN_GROUP,
@@ -35,12 +41,16 @@ record ApiRight(Optional<Action> action, Errors refusal) {
           HEARTBEAT,
           CONSUMER_GROUP_HEARTBEAT,
           LEAVE_GROUP,
+          SHARE_GROUP_HEARTBEAT,
+          SHARE_FETCH,
+          SHARE_ACKNOWLEDGE,
           OFFSET_COMMIT,
           OFFSET_DELETE ->
           needs(Action.CONSUME, Errors.GROUP_AUTHORIZATION_FAILED);
       case PRODUCE -> needs(Action.PRODUCE, Errors.TOPIC_AUTHORIZATION_FAILED);
       case INIT_PRODUCER_ID -> needs(Action.PRODUCE, Errors.CLUSTER_AUTHORIZATION_FAILED);
-      case DELETE_GROUPS -> needs(Action.OPERATE, Errors.GROUP_AUTHORIZATION_FAILED);
+      case DELETE_GROUPS, ALTER_SHARE_GROUP_OFFSETS, DELETE_SHARE_GROUP_OFFSETS ->
+          needs(Action.OPERATE, Errors.GROUP_AUTHORIZATION_FAILED);
       case CREATE_TOPICS,
           DELETE_TOPICS,
           CREATE_PARTITIONS,

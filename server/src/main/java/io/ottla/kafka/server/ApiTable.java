@@ -8,6 +8,7 @@ import io.ottla.kafka.produce.ProduceApis;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Response;
+import io.ottla.kafka.share.ShareGroups;
 import io.ottla.kafka.topic.TopicApis;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -53,6 +54,7 @@ public final class ApiTable {
                 ProduceApis.all(),
                 FetchApis.all(),
                 GroupApis.all(),
+                ShareGroups.apis(),
                 TopicApis.all(firstUse.createsTopics()))
             .<Api<?>>flatMap(List::stream)
             .toList());

@@ -24,6 +24,8 @@ public interface Audit {
           ApiKeys.INCREMENTAL_ALTER_CONFIGS,
           ApiKeys.DELETE_RECORDS,
           ApiKeys.DELETE_GROUPS,
+          ApiKeys.ALTER_SHARE_GROUP_OFFSETS,
+          ApiKeys.DELETE_SHARE_GROUP_OFFSETS,
           ApiKeys.OFFSET_DELETE);
 
   /** The errors of requests that were refused because of their caller. */

@@ -18,6 +18,7 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
@@ -49,6 +50,8 @@ final class Identification {
   private final SaslSession sasl;
   private final OldestBatches batches = new OldestBatches();
   private final RefusedBatches refusals = new RefusedBatches();
+  private final AtomicReference<Optional<Client.ConnectionSession>> session =
+      new AtomicReference<>(Optional.empty());
   private volatile @Nullable Known known;
   private boolean refused;
 
@@ -122,7 +125,13 @@ final class Identification {
     Known now = known;
     return now == null
         ? new Client(id, wire.client().getAddress(), NOBODY, useCases)
-        : new Client(id, wire.client().getAddress(), now.caller(), useCases, batches, refusals);
+        : new Client(
+            id, wire.client().getAddress(), now.caller(), useCases, batches, refusals, session);
+  }
+
+  /** Ends the share session, as the connection has ended. */
+  void endSession() {
+    session.getAndSet(Optional.empty()).ifPresent(Client.ConnectionSession::end);
   }
 
   /** Measures what the caller uses. */

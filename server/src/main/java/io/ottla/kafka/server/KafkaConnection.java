@@ -122,6 +122,7 @@ final class KafkaConnection {
       pending.endWait();
       pending.end();
       close();
+      caller.endSession();
     }
   }
 

@@ -20,6 +20,7 @@ final class Throttling {
           ApiKeys.HEARTBEAT,
           ApiKeys.CONSUMER_GROUP_HEARTBEAT,
           ApiKeys.LEAVE_GROUP,
+          ApiKeys.SHARE_GROUP_HEARTBEAT,
           ApiKeys.OFFSET_COMMIT);
 
   private static final Duration SHORT = Duration.ofSeconds(1);

@@ -20,7 +20,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
 /** What all requests of administrators need: rights, time limits and errors. Stateless. */
-final class Administration {
+public final class Administration {
   /**
    * The shortest time for a request. Kafka begins a change also if the client does not wait for it.
    */
@@ -116,11 +116,11 @@ final class Administration {
         .orElse(Errors.INVALID_REQUEST);
   }
 
-  static Uuid kafkaId(UUID id) {
+  public static Uuid kafkaId(UUID id) {
     return new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
   }
 
-  static UUID ourId(Uuid id) {
+  public static UUID ourId(Uuid id) {
     return new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits());
   }
 }

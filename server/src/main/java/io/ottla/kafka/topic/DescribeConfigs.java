@@ -21,15 +21,15 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.DescribeConfigsResponse;
 import org.jspecify.annotations.Nullable;
 
-/** Describes the settings of topics, and those of the asked broker. Immutable. */
+/** Describes the settings of topics and queues, and those of the asked broker. Immutable. */
 final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
   /** Kafka's code for a topic, as the kind of resource that has settings. */
   static final byte TOPIC = 2;
 
   private static final byte BROKER = 4;
 
-  /** Kafka's codes for loggers, clients' metrics and groups, which have no settings here. */
-  private static final List<Byte> WITHOUT_SETTINGS = List.of((byte) 8, (byte) 16, (byte) 32);
+  /** Kafka's codes for loggers and clients' metrics, which have no settings here. */
+  private static final List<Byte> WITHOUT_SETTINGS = List.of((byte) 8, (byte) 16);
 
   private final boolean createsOnFirstUse;
 
@@ -81,6 +81,9 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
       Call<DescribeConfigsRequestData> call, DescribeConfigsResource resource) {
     if (resource.resourceType() == TOPIC) {
       return ofTopic(call, resource.resourceName());
+    }
+    if (resource.resourceType() == GroupSettings.GROUP) {
+      return Answer.ok(GroupSettings.describe(call, resource.resourceName()));
     }
     if (resource.resourceType() == BROKER) {
       return ofBroker(call, resource.resourceName());

@@ -20,10 +20,10 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse;
 import org.apache.kafka.common.requests.IncrementalAlterConfigsResponse;
 
-/** Changes single settings of topics. The others stay as they are. Stateless. */
+/** Changes single settings of topics and of queues. The others stay as they are. Stateless. */
 final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRequestData> {
   private static final byte SET = 0;
-  private static final byte DELETE = 1;
+  static final byte DELETE = 1;
   private static final byte APPEND = 2;
   private static final byte SUBTRACT = 3;
 
@@ -36,12 +36,15 @@ final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRe
     var answer = new IncrementalAlterConfigsResponseData();
     for (AlterConfigsResource resource : call.body().resources()) {
       ResourceOutcome outcome =
-          SettingChanges.alter(
-              call,
-              resource.resourceType(),
-              resource.resourceName(),
-              call.body().validateOnly(),
-              (present, cluster) -> changed(resource, present, cluster));
+          resource.resourceType() == GroupSettings.GROUP
+              ? SettingChanges.outcome(
+                  GroupSettings.alter(call, resource, call.body().validateOnly()))
+              : SettingChanges.alter(
+                  call,
+                  resource.resourceType(),
+                  resource.resourceName(),
+                  call.body().validateOnly(),
+                  (present, cluster) -> changed(resource, present, cluster));
       answer
           .responses()
           .add(

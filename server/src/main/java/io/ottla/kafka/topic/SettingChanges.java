@@ -55,9 +55,13 @@ final class SettingChanges {
         Administration.operable(call, name)
             .then(_ -> Administration.cluster(call))
             .then(cluster -> alter(call, cluster, name, isTrial, change));
+    return outcome(done);
+  }
+
+  static <T> ResourceOutcome outcome(Answer<T> done) {
     return switch (done) {
-      case Answer.Ok<Done> _ -> DONE;
-      case Answer.Refused<Done>(Refusal refusal) ->
+      case Answer.Ok<T> _ -> DONE;
+      case Answer.Refused<T>(Refusal refusal) ->
           new ResourceOutcome(Administration.errorOf(refusal), refusal.detail());
     };
   }

@@ -3,6 +3,7 @@ package io.ottla.kafka.wire;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +33,11 @@ public final class Records {
    *     clients do not accept an answer without records
    */
   public static void put(ByteBuffer batches, FetchResponseData.PartitionData partition) {
+    partition.setRecords(MemoryRecords.readableRecords(batches.slice()));
+  }
+
+  /** Puts whole record batches into the answer of a share group for a partition. */
+  public static void put(ByteBuffer batches, ShareFetchResponseData.PartitionData partition) {
     partition.setRecords(MemoryRecords.readableRecords(batches.slice()));
   }
 

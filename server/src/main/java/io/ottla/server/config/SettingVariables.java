@@ -22,7 +22,10 @@ final class SettingVariables {
           "OTTLA_TOKEN",
           "OTTLA_CACERT",
           "OTTLA_CERT",
-          "OTTLA_CERT_KEY");
+          "OTTLA_CERT_KEY",
+          "OTTLA_TOPIC",
+          "OTTLA_PARTITION",
+          "OTTLA_OFFSET");
 
   /**
    * The variables that Kubernetes sets in each container of a namespace with a service {@code

@@ -124,6 +124,12 @@ public final class Settings {
           ValueType.listOf(ValueType.origin()),
           "The origins of other sites whose pages may use the server: https://app.example.org.");
 
+  public static final Setting<List<String>> WEBHOOK_HOSTS =
+      without(
+          "webhook_hosts",
+          ValueType.listOf(ValueType.text()),
+          "The hosts to which webhooks may send without TLS, or at a private address.");
+
   /** The largest number of nodes that work together. */
   public static final int MOST_NODES = 3;
 

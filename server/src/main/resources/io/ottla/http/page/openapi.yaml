@@ -41,6 +41,10 @@ tags:
   - name: Offsets
     description: A group continues after a restart or a change of owner at its committed offsets.
   - name: Groups
+  - name: Queues
+    description: A queue gives each event of its topics to one of many workers, until one accepts it. Kafka's clients know it as a share group.
+  - name: Webhooks
+    description: A webhook is a queue whose worker is the server. Its dead letters have the routes of queues.
   - name: Tokens
     description: A server that was started with a file of tokens wants one with every request. Only administrators manage them.
   - name: Operating
@@ -298,6 +302,7 @@ paths:
                   topics: {type: array, items: {type: string}}
                   groups: {type: integer, description: The number of consumer groups whose committed offsets were restored}
                   left_out: {type: array, items: {type: string}, description: The topics that were deleted during the backup}
+                  missing_queues: {type: array, items: {type: string}, description: Queues of the topics; a backup does not hold them}
         '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -837,6 +842,10 @@ paths:
             For bytes, values and dumps: the partition of all events. For dumps, `same` is the partition that each event came from. By
             default, the key decides.
           schema: {type: string, pattern: '^([0-9]{1,7}|same)$'}
+        - name: delay_ms
+          in: query
+          description: 'For bytes: the time for which queues hold the event back'
+          schema: {type: integer, format: int64, minimum: 0, maximum: 2592000000}
         - name: timestamp
           in: query
           description: 'For bytes: the time of the event in milliseconds since 1970, by default the time of the request'
@@ -1706,6 +1715,387 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Refused'}
 
+  /queue:
+    post:
+      operationId: createQueue
+      tags: [Queues]
+      summary: Create a queue
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/NewQueue'}
+            example: {name: senders, topics: [liked]}
+      responses:
+        '201':
+          description: The queue. `new` says with how many events it begins.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Queue'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/TopicNotFound'}
+        '409': {$ref: '#/components/responses/QueueConflict'}
+        '422': {$ref: '#/components/responses/TopicCompacted'}
+        '429': {$ref: '#/components/responses/TooManyQueues'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+    get:
+      operationId: listQueues
+      tags: [Queues]
+      summary: List the queues, webhooks among them
+      parameters:
+        - $ref: '#/components/parameters/Cluster'
+      responses:
+        '200':
+          description: The queues
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Queues'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/ClusterNotFound'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /queue/{name}:
+    parameters:
+      - $ref: '#/components/parameters/QueueName'
+      - $ref: '#/components/parameters/Cluster'
+    get:
+      operationId: getQueue
+      tags: [Queues]
+      summary: See a queue with the numbers of its events
+      responses:
+        '200':
+          description: The queue
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Queue'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/QueueNotFound'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+    patch:
+      operationId: changeQueue
+      tags: [Queues]
+      summary: Change, pause or resume a queue
+      requestBody:
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/QueueChange'}
+            example: {max_deliveries: 10}
+      responses:
+        '200':
+          description: The queue
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Queue'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/QueueNotFound'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+    delete:
+      operationId: deleteQueue
+      tags: [Queues]
+      summary: Delete a queue, but not its topics
+      responses:
+        '204': {description: The queue is deleted}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/QueueNotFound'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /queue/{name}/take:
+    parameters:
+      - $ref: '#/components/parameters/QueueName'
+      - $ref: '#/components/parameters/Cluster'
+    post:
+      operationId: takeEvents
+      tags: [Queues]
+      summary: Finish events, and take the next ones
+      description: |
+        The events of an answer come from one partition, and take up to 4 MiB. From its third delivery on, an event comes alone.
+
+        After a lost answer or a `503`, send the same request again: it gets the same events at once, and that counts as a delivery.
+        The server knows a request by its `id`, and by the leases that it accepts, releases or rejects.
+      requestBody:
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/Take'}
+            example: {max_events: 2}
+      responses:
+        '200':
+          description: A majority has the verdicts and the new lease on disk
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Taken'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/QueueNotFound'}
+        '409': {$ref: '#/components/responses/QueueConflict'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /queue/{name}/ack:
+    parameters:
+      - $ref: '#/components/parameters/QueueName'
+      - $ref: '#/components/parameters/Cluster'
+    post:
+      operationId: ackEvents
+      tags: [Queues]
+      summary: Finish events, or renew their leases
+      description: |
+        A verdict on one event is an exception to that on its whole answer. A late `accept` counts if nobody else has got the event.
+      requestBody:
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/Ack'}
+            example: {accept: []}
+      responses:
+        '200':
+          description: A majority has the verdicts on disk
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Acked'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/QueueNotFound'}
+        '409': {$ref: '#/components/responses/QueueConflict'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /queue/{name}/dead:
+    parameters:
+      - $ref: '#/components/parameters/QueueName'
+      - $ref: '#/components/parameters/Cluster'
+    get:
+      operationId: listDeadLetters
+      tags: [Queues]
+      summary: Read the dead letters of a queue or webhook
+      parameters:
+        - name: max_events
+          in: query
+          description: The most events of the answer
+          schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
+        - name: cursor
+          in: query
+          description: The cursor of the answer before
+          schema: {type: string}
+      responses:
+        '200':
+          description: The next dead letters; none behind the last
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/DeadLetters'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/QueueNotFound'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+    delete:
+      operationId: discardDeadLetters
+      tags: [Queues]
+      summary: Discard dead letters, which stay in their topic
+      requestBody:
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/ChosenLetters'}
+            example: {events: [{topic: liked, partition: 0, offset: 0}]}
+      responses:
+        '200':
+          description: The number of discarded events
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Counted'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/QueueNotFound'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /queue/{name}/redrive:
+    parameters:
+      - $ref: '#/components/parameters/QueueName'
+      - $ref: '#/components/parameters/Cluster'
+    post:
+      operationId: redriveDeadLetters
+      tags: [Queues]
+      summary: Give dead letters to the workers again
+      requestBody:
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/ChosenLetters'}
+            example: {events: [{topic: liked, partition: 0, offset: 0}]}
+      responses:
+        '200':
+          description: The number of events that come again
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Counted'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/QueueNotFound'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /webhook:
+    post:
+      operationId: createWebhook
+      tags: [Webhooks]
+      summary: Create a webhook
+      description: |
+        The server posts the value of each event, signed by Standard Webhooks 1.0.0. The headers `ottla-topic` and `ottla-delivery` come with it,
+        and `ottla-key`, percent-encoded, for keys of up to 1 KiB. The content type is always `application/json`.
+
+        `2xx` accepts the event, and `410` pauses the webhook. All else fails, also a redirect and 20 s without an answer. The retries come after
+        5 s, 5 min, 30 min, 2, 5, 10, 14, 20 and 24 h. A longer `Retry-After` counts, up to a day.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/NewWebhook'}
+            example: {name: shop, topics: [liked], url: 'http://127.0.0.1:9/hook'}
+      responses:
+        '201':
+          description: The webhook with its secret
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Webhook'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/TopicNotFound'}
+        '409': {$ref: '#/components/responses/QueueConflict'}
+        '422': {$ref: '#/components/responses/TopicCompacted'}
+        '429': {$ref: '#/components/responses/TooManyQueues'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+    get:
+      operationId: listWebhooks
+      tags: [Webhooks]
+      summary: List the webhooks
+      parameters:
+        - $ref: '#/components/parameters/Cluster'
+      responses:
+        '200':
+          description: The webhooks
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Webhooks'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/ClusterNotFound'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /webhook/{name}:
+    parameters:
+      - $ref: '#/components/parameters/WebhookName'
+      - $ref: '#/components/parameters/Cluster'
+    get:
+      operationId: getWebhook
+      tags: [Webhooks]
+      summary: See a webhook with its target's last answers
+      responses:
+        '200':
+          description: The webhook
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Webhook'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/QueueNotFound'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+    patch:
+      operationId: changeWebhook
+      tags: [Webhooks]
+      summary: Change, pause or resume a webhook
+      requestBody:
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/WebhookChange'}
+            example: {new_secret: true}
+      responses:
+        '200':
+          description: The webhook
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Webhook'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/QueueNotFound'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+    delete:
+      operationId: deleteWebhook
+      tags: [Webhooks]
+      summary: Delete a webhook
+      responses:
+        '204': {description: The webhook is deleted}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/QueueNotFound'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /webhook/{name}/test:
+    parameters:
+      - $ref: '#/components/parameters/WebhookName'
+      - $ref: '#/components/parameters/Cluster'
+    post:
+      operationId: testWebhook
+      tags: [Webhooks]
+      summary: Send a test message
+      description: |
+        The body is `{"type":"ottla.test"}`. After a success, a target that was down gets events again at once.
+      responses:
+        '200':
+          description: What the target has answered
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/TargetAnswer'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/QueueNotFound'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+
   /token:
     post:
       operationId: createToken
@@ -2182,6 +2572,20 @@ components:
       description: Any user name, with the token as password
 
   parameters:
+    QueueName:
+      name: name
+      in: path
+      required: true
+      description: The name of the queue
+      schema: {type: string}
+      example: senders
+    WebhookName:
+      name: name
+      in: path
+      required: true
+      description: The name of the webhook
+      schema: {type: string}
+      example: shop
     Cluster:
       name: cluster
       in: query
@@ -2285,6 +2689,30 @@ components:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [cluster_not_found, group_not_found]
+    QueueNotFound:
+      description: '`queue_not_found`, or `cluster_not_found`'
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          x-codes: [cluster_not_found, queue_not_found]
+    QueueConflict:
+      description: '`queue_exists`, or `group_protocol`: a consumer group or a webhook has this name'
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          x-codes: [group_protocol, queue_exists]
+    TopicCompacted:
+      description: '`topic_compacted`: a queue would miss events of such a topic'
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          x-codes: [topic_compacted]
+    TooManyQueues:
+      description: '`too_many_queues`: a cluster may have 1,000 queues, with 5,000 partitions in all'
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          x-codes: [too_many_queues]
     BrokerFailed:
       description: '`broker_failed`: the broker cannot be started; `detail` says why'
       content:
@@ -2307,12 +2735,12 @@ components:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [too_many_partitions]
     TooManyProducers:
-      description: '`too_many_producers`: there is no memory for more'
+      description: '`too_many_producers`, or `too_many_delayed` for events with `delay_ms`: there is no memory for more'
       headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
-          x-codes: [too_many_producers]
+          x-codes: [too_many_delayed, too_many_producers]
     TooManyConsumers:
       description: '`too_many_consumers`, or `too_many_groups`: there is no memory for more'
       headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
@@ -2932,6 +3360,7 @@ components:
           type: array
           items: {$ref: '#/components/schemas/Header'}
         timestamp: {description: 'Milliseconds since 1970, by default the time of the request', type: integer, format: int64, minimum: 0}
+        delay_ms: {description: The time for which queues hold the event back, type: integer, format: int64, minimum: 0, maximum: 2592000000}
         partition: {description: By default the key decides, type: integer, minimum: 0, maximum: 1000000}
 
     NewEvents:
@@ -2962,6 +3391,7 @@ components:
           type: array
           items: {$ref: '#/components/schemas/Header'}
         timestamp: {description: 'Milliseconds since 1970, by default the time of the request', type: integer, format: int64, minimum: 0}
+        delay_ms: {description: The time for which queues hold the event back, type: integer, format: int64, minimum: 0, maximum: 2592000000}
         partition: {description: By default the key decides, type: integer, minimum: 0, maximum: 1000000}
 
     Header:
@@ -3071,6 +3501,10 @@ components:
         partition: {type: integer}
         offset: {type: integer, format: int64}
         timestamp: {description: Milliseconds since 1970, type: integer, format: int64}
+        delivery: {description: 'In a queue: how often the event was given', type: integer}
+        lease: {description: 'For a worker: the lease of this event alone', type: string}
+        reason: {description: 'For a dead letter: why it died', type: string}
+        expires_at: {description: 'For a dead letter: about when retention may remove it', type: [string, 'null']}
         key: {description: '`null` if the event has no key', type: [string, 'null']}
         key_base64: {description: 'Instead of `key`: bytes that are not UTF-8', type: string, contentEncoding: base64}
         value: {description: 'Any JSON; `null` for a tombstone'}
@@ -3386,3 +3820,214 @@ components:
         lag_ms: {description: 'The largest of all partitions; `null` if one is not known', type: [integer, 'null'], format: int64}
         offsets_topic: {description: The internal topic that has the group's commits, type: string}
         offsets_partition: {type: integer}
+
+    NewQueue:
+      type: object
+      additionalProperties: false
+      required: [name, topics]
+      properties:
+        name: {description: No consumer group may have it, $ref: '#/components/schemas/Label'}
+        topics: {type: array, minItems: 1, maxItems: 100, items: {type: string}}
+        cluster: {description: The only cluster that has the first topic by default, type: string}
+        from: {description: Where to begin; earliest by default, $ref: '#/components/schemas/StartFrom'}
+        lease_ms: {description: How long a worker has an event; at first 30000, type: integer, minimum: 1000, maximum: 43200000}
+        max_deliveries: {description: After so many failures an event is dead; at first 5, type: integer, minimum: 1, maximum: 1000}
+        ordered: {description: One worker at a time has events of a partition; a failure holds up the later ones, type: boolean}
+
+    QueueChange:
+      type: object
+      additionalProperties: false
+      properties:
+        lease_ms: {description: How long a worker has an event; at first 30000, type: integer, minimum: 1000, maximum: 43200000}
+        max_deliveries: {description: After so many failures an event is dead; at first 5, type: integer, minimum: 1, maximum: 1000}
+        ordered: {description: One worker at a time has events of a partition; a failure holds up the later ones, type: boolean}
+        paused: {description: Nobody gets events; verdicts still count, type: boolean}
+
+    Queue:
+      type: object
+      required: [name, cluster, topics, lease_ms, max_deliveries, ordered, paused, webhook, new, in_work, waiting, dead,
+        accepted, expired, oldest_at, failing, by_topic]
+      properties:
+        name: {type: string}
+        cluster: {type: string}
+        topics: {type: array, items: {type: string}}
+        lease_ms: {type: integer}
+        max_deliveries: {type: integer}
+        ordered: {type: boolean}
+        paused: {type: boolean}
+        webhook: {type: boolean}
+        new: {description: Events that no worker has had, type: integer, format: int64}
+        in_work: {description: Events whose lease lasts, type: integer, format: int64}
+        waiting: {description: Events that are delayed or will come again, type: integer, format: int64}
+        dead: {description: Dead letters, type: integer, format: int64}
+        accepted: {description: All events that were accepted, type: integer, format: int64}
+        expired: {description: Unfinished or dead events that retention has removed, type: integer, format: int64}
+        oldest_at: {description: About the timestamp of the oldest unfinished event, type: [string, 'null']}
+        failing: {description: After 50 failures in a row no event dies until one is accepted, type: boolean}
+        by_topic: {type: object, additionalProperties: {$ref: '#/components/schemas/QueueCounts'}}
+
+    Queues:
+      type: object
+      required: [queues]
+      properties:
+        queues: {type: array, items: {$ref: '#/components/schemas/Queue'}}
+
+    QueueCounts:
+      type: object
+      required: [new, in_work, waiting, dead, accepted, expired, oldest_at, failing]
+      properties:
+        new: {description: Events that no worker has had, type: integer, format: int64}
+        in_work: {description: Events whose lease lasts, type: integer, format: int64}
+        waiting: {description: Events that are delayed or will come again, type: integer, format: int64}
+        dead: {description: Dead letters, type: integer, format: int64}
+        accepted: {description: All events that were accepted, type: integer, format: int64}
+        expired: {description: Unfinished or dead events that retention has removed, type: integer, format: int64}
+        oldest_at: {description: About the timestamp of the oldest unfinished event, type: [string, 'null']}
+        failing: {description: After 50 failures in a row no event dies until one is accepted, type: boolean}
+
+    Leases: {description: A lease or a list of leases, type: [string, array], items: {type: string}}
+
+    Take:
+      type: object
+      additionalProperties: false
+      properties:
+        max_events: {type: integer, minimum: 1, maximum: 1000, default: 1}
+        wait_ms: {description: The longest wait for an event, type: integer, minimum: 0, maximum: 60000, default: 0}
+        id: {description: Makes a request safe to repeat that finishes nothing. No other worker may use it., type: string}
+        accept: {description: The events are done, $ref: '#/components/schemas/Leases'}
+        release: {description: They come again later, $ref: '#/components/schemas/Leases'}
+        reject: {description: They are dead letters, $ref: '#/components/schemas/Leases'}
+        renew: {description: The worker needs more time, $ref: '#/components/schemas/Leases'}
+        delay_ms:
+          description: When released events are due again. By default after 1 s, doubled with each delivery, up to an hour.
+          type: integer
+          format: int64
+          minimum: 0
+          maximum: 2592000000
+        reason: {description: What the list of dead letters shows, type: string, maxLength: 200}
+
+    Ack:
+      type: object
+      additionalProperties: false
+      properties:
+        accept: {description: The events are done, $ref: '#/components/schemas/Leases'}
+        release: {description: They come again later, $ref: '#/components/schemas/Leases'}
+        reject: {description: They are dead letters, $ref: '#/components/schemas/Leases'}
+        renew: {description: The worker needs more time, $ref: '#/components/schemas/Leases'}
+        delay_ms:
+          description: When released events are due again. By default after 1 s, doubled with each delivery, up to an hour.
+          type: integer
+          format: int64
+          minimum: 0
+          maximum: 2592000000
+        reason: {description: What the list of dead letters shows, type: string, maxLength: 200}
+
+    Acked:
+      type: object
+      required: [lost, lease_ms]
+      properties:
+        lost: {description: Leases whose events another worker has got or will get, type: array, items: {type: string}}
+        lease_ms: {description: The time for which new and renewed leases last, type: integer}
+
+    Taken:
+      type: object
+      required: [lost, lease_ms, lease, events]
+      properties:
+        lost: {description: Leases whose events another worker has got or will get, type: array, items: {type: string}}
+        lease_ms: {description: The time for which new and renewed leases last, type: integer}
+        lease: {description: The lease of all these events, type: [string, 'null']}
+        events: {type: array, items: {$ref: '#/components/schemas/Event'}}
+
+    DeadLetters:
+      type: object
+      required: [cursor, events]
+      properties:
+        cursor: {type: [string, 'null']}
+        events: {type: array, items: {$ref: '#/components/schemas/Event'}}
+
+    ChosenLetters:
+      type: object
+      additionalProperties: false
+      properties:
+        events:
+          description: All dead letters if it is left out
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [topic, partition, offset]
+            properties:
+              topic: {type: string}
+              partition: {type: integer, minimum: 0, maximum: 1000000}
+              offset: {type: integer, format: int64, minimum: 0}
+
+    Counted:
+      type: object
+      required: [count]
+      properties:
+        count: {type: integer, format: int64}
+
+    NewWebhook:
+      type: object
+      additionalProperties: false
+      required: [name, topics, url]
+      properties:
+        name: {description: No consumer group may have it, $ref: '#/components/schemas/Label'}
+        topics: {type: array, minItems: 1, maxItems: 100, items: {type: string}}
+        cluster: {description: The only cluster that has the first topic by default, type: string}
+        from: {description: Where to begin; latest by default, $ref: '#/components/schemas/StartFrom'}
+        url: {description: It needs https and a public address; the setting webhook_hosts allows others, type: string}
+        max_deliveries: {description: After so many failures an event is dead; at first 10, type: integer, minimum: 1, maximum: 1000}
+        ordered: {description: One worker at a time has events of a partition; a failure holds up the later ones, type: boolean}
+
+    WebhookChange:
+      type: object
+      additionalProperties: false
+      properties:
+        url: {description: It needs https and a public address; the setting webhook_hosts allows others, type: string}
+        max_deliveries: {description: After so many failures an event is dead; at first 10, type: integer, minimum: 1, maximum: 1000}
+        ordered: {description: One worker at a time has events of a partition; a failure holds up the later ones, type: boolean}
+        paused: {description: Nobody gets events; verdicts still count, type: boolean}
+        new_secret: {description: Makes a new secret. For 24 hours the old one signs too., type: boolean}
+
+    Webhook:
+      type: object
+      required: [name, cluster, topics, lease_ms, max_deliveries, ordered, paused, webhook, new, in_work, waiting, dead,
+        accepted, expired, oldest_at, failing, by_topic, url, secret, state, answers]
+      properties:
+        name: {type: string}
+        cluster: {type: string}
+        topics: {type: array, items: {type: string}}
+        lease_ms: {type: integer}
+        max_deliveries: {type: integer}
+        ordered: {type: boolean}
+        paused: {type: boolean}
+        webhook: {type: boolean}
+        new: {description: Events that no worker has had, type: integer, format: int64}
+        in_work: {description: Events whose lease lasts, type: integer, format: int64}
+        waiting: {description: Events that are delayed or will come again, type: integer, format: int64}
+        dead: {description: Dead letters, type: integer, format: int64}
+        accepted: {description: All events that were accepted, type: integer, format: int64}
+        expired: {description: Unfinished or dead events that retention has removed, type: integer, format: int64}
+        oldest_at: {description: About the timestamp of the oldest unfinished event, type: [string, 'null']}
+        failing: {description: After 50 failures in a row no event dies until one is accepted, type: boolean}
+        by_topic: {type: object, additionalProperties: {$ref: '#/components/schemas/QueueCounts'}}
+        url: {description: Only for operators, type: [string, 'null']}
+        secret: {description: Only for operators, type: [string, 'null']}
+        state: {description: A target that is down gets one request at a time, type: string, enum: [sending, down, paused]}
+        answers: {description: The last 20 since this node leads, type: array, items: {$ref: '#/components/schemas/TargetAnswer'}}
+
+    Webhooks:
+      type: object
+      required: [webhooks]
+      properties:
+        webhooks: {type: array, items: {$ref: '#/components/schemas/Webhook'}}
+
+    TargetAnswer:
+      type: object
+      required: [at, status, detail, retry_after_ms]
+      properties:
+        at: {type: string, format: date-time}
+        status: {description: 0 if no answer came, type: integer}
+        detail: {type: string}
+        retry_after_ms: {type: integer}

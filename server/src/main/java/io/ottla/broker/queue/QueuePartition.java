@@ -1,0 +1,120 @@
+package io.ottla.broker.queue;
+
+import io.ottla.broker.answer.Answer;
+import io.ottla.broker.answer.Refusal;
+import io.ottla.broker.answer.RefusalCode;
+import io.ottla.broker.coordinate.LeaderWait;
+import io.ottla.broker.serve.DataGroup;
+import io.ottla.broker.serve.ServingCluster;
+import io.ottla.broker.store.DataCommand;
+import io.ottla.broker.store.LedReplica;
+import io.ottla.broker.store.Outcome;
+import io.ottla.broker.store.PartitionId;
+import io.ottla.broker.store.PartitionReader;
+import io.ottla.groups.queue.QueueChange;
+import io.ottla.groups.queue.QueueChange.Ack;
+import io.ottla.groups.queue.QueueChange.QueueRules;
+import io.ottla.groups.queue.QueueChange.Work;
+import io.ottla.groups.queue.QueueState;
+import io.ottla.groups.queue.QueueState.WorkResult;
+import io.ottla.groups.queue.QueueTable.QueueKey;
+import io.ottla.metadata.Queue;
+import io.ottla.metadata.Topic;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+
+/** One partition of a queue, at its leader. Immutable. */
+public record QueuePartition(
+    ServingCluster cluster, Queue queue, Topic topic, QueueKey key, QueueRules rules) {
+  public PartitionId id() {
+    return new PartitionId(key.topicId(), key.partition());
+  }
+
+  public DataGroup group() {
+    return cluster.dataGroup(topic.groupOfPartition().get(key.partition()));
+  }
+
+  /** Asks the state; empty while no leader here has it. */
+  public <T> Optional<T> look(Function<QueueState.Moment, T> question) {
+    LedReplica led = group().ledHere().orElse(null);
+    return led == null
+        ? Optional.empty()
+        : led.reader()
+            .range(key.topicId(), key.partition())
+            .flatMap(
+                range ->
+                    led.queues()
+                        .look(key, rules, cluster.clock().millis(), range.endOffset(), question));
+  }
+
+  boolean isReady() {
+    return look(_ -> true).isPresent();
+  }
+
+  public boolean holds(long lease) {
+    return look(state -> state.holds(lease)).orElse(false);
+  }
+
+  /** Returns about the timestamp of the oldest event that the workers owe. */
+  public OptionalLong oldestMs() {
+    try {
+      long offset = look(QueueState.Moment::firstOverdue).orElse(QueueState.NEVER);
+      return reader().firstTimestampMs(key.topicId(), key.partition(), offset);
+    } catch (IOException e) {
+      return OptionalLong.empty();
+    }
+  }
+
+  PartitionReader reader() throws IOException {
+    return group().leaderReader().orElseThrow(() -> new IOException("no leader"));
+  }
+
+  /** Applies acks, and answers when a majority has them. */
+  public Answer<WorkResult> ack(List<Ack> acks) {
+    return work(new Work(rules, 0, 0, false, acks), false);
+  }
+
+  /**
+   * Submits work, also across an election. An entry of unknown outcome is sent again, since a late
+   * one is as good as any.
+   *
+   * @param isLeaseOwn whether only this request has the lease, so that a second entry may ask for
+   *     what the first one got
+   */
+  Answer<WorkResult> work(Work work, boolean isLeaseOwn) {
+    var attempt = new AtomicReference<>(work);
+    var later = new Work(rules, work.lease(), work.maxEvents(), isLeaseOwn, work.acks());
+    return LeaderWait.acrossCoordinators(
+        cluster,
+        () ->
+            submit(attempt.getAndSet(later)) instanceof Outcome.Worked(WorkResult result)
+                ? Answer.ok(result)
+                : Answer.refused(unavailable()),
+        () -> !cluster.isLedElsewhere());
+  }
+
+  /** Forgets all unfinished events and dead letters, and goes on at this offset. */
+  public boolean reset(long offset) {
+    return submit(new QueueChange.Open(offset, true)) instanceof Outcome.Done;
+  }
+
+  private Outcome submit(QueueChange change) {
+    Outcome outcome =
+        group().accumulator().submitAndAwait(List.of(new DataCommand.OfQueue(key, change)));
+    WorkerLines.wake(this);
+    return outcome;
+  }
+
+  Refusal unavailable() {
+
+    return Refusal.of(
+            RefusalCode.NO_LEADER,
+            "partition %d of topic %s cannot serve the queue now: send the request again"
+                .formatted(key.partition(), topic.name()))
+        .retrySoon();
+  }
+}

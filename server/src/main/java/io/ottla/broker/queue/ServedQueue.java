@@ -1,0 +1,125 @@
+package io.ottla.broker.queue;
+
+import io.ottla.broker.answer.Answer;
+import io.ottla.broker.answer.RefusalCode;
+import io.ottla.broker.coordinate.LeaderWait;
+import io.ottla.broker.serve.ServingCluster;
+import io.ottla.groups.queue.QueueChange.QueueRules;
+import io.ottla.groups.queue.QueueState;
+import io.ottla.groups.queue.QueueState.QueueCounts;
+import io.ottla.groups.queue.QueueTable.QueueKey;
+import io.ottla.metadata.Queue;
+import io.ottla.metadata.Queue.QueueSettings;
+import io.ottla.metadata.Queue.QueueSource;
+import io.ottla.metadata.Topic;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/** A queue with those of its partitions that one caller may use, and wants. Immutable. */
+public record ServedQueue(
+    ServingCluster cluster,
+    Queue queue,
+    List<QueuePartition> partitions,
+    Predicate<QueuePartition> filter) {
+  /**
+   * The most events of a partition that are unfinished after a delivery, and the most dead ones.
+   */
+  public static final int ROOM = 10_000;
+
+  /** The same while the memory of queues is full, so that no queue stops for another's sake. */
+  private static final int SCARCE_ROOM = 4;
+
+  static ServedQueue of(ServingCluster cluster, Queue queue, Predicate<QueuePartition> filter) {
+    QueueSettings settings = queue.settings();
+    int room = cluster.queueMemoryUsed() < 1 ? ROOM : SCARCE_ROOM;
+    var rules =
+        new QueueRules(settings.leaseMs(), settings.maxDeliveries(), settings.ordered(), room);
+    List<QueuePartition> partitions = new ArrayList<>();
+    for (QueueSource source : queue.sources()) {
+      Topic topic = cluster.view().topic(source.topic()).orElse(null);
+      for (int number = 0; topic != null && number < topic.partitions(); number++) {
+        QueueKey key = new QueueKey(topic.id(), number, source.id());
+        partitions.add(new QueuePartition(cluster, queue, topic, key, rules));
+      }
+    }
+    partitions.removeIf(filter.negate());
+    return new ServedQueue(cluster, queue, partitions, filter);
+  }
+
+  /** Returns the queue as it is now; empty if it was deleted. */
+  public Optional<ServedQueue> current() {
+    return cluster
+        .view()
+        .queue(queue.name())
+        .filter(now -> now.id().equals(queue.id()))
+        .map(now -> of(cluster, now, filter));
+  }
+
+  /** Returns the queue with all its partitions, as the server itself may use it. */
+  public ServedQueue whole() {
+    return of(cluster, queue, _ -> true);
+  }
+
+  public ServedQueue only(Predicate<QueuePartition> wanted) {
+    return new ServedQueue(
+        cluster, queue, partitions.stream().filter(wanted).toList(), filter.and(wanted));
+  }
+
+  public List<Topic> topics() {
+    return partitions.stream()
+        .filter(one -> one.key().partition() == 0)
+        .map(QueuePartition::topic)
+        .toList();
+  }
+
+  public ServedQueue in(Topic topic) {
+    return only(one -> one.topic().id().equals(topic.id()));
+  }
+
+  public Optional<QueuePartition> partition(String topic, int number) {
+    return partitions.stream()
+        .filter(one -> one.key().partition() == number && one.topic().name().equals(topic))
+        .findAny();
+  }
+
+  /** Refuses a webhook, whose only worker is the server. */
+  public Answer<ServedQueue> forWorkers() {
+    return queue.webhook().isEmpty()
+        ? Answer.ok(this)
+        : Answer.refused(
+            RefusalCode.GROUP_PROTOCOL, queue.name() + " is a webhook, and has no other workers");
+  }
+
+  /** Waits some seconds until each partition has a leader that knows the queue. */
+  public Answer<ServedQueue> whenReady() {
+    return LeaderWait.in(cluster, () -> sum(_ -> QueueCounts.NONE)).then(_ -> Answer.ok(this));
+  }
+
+  /** Returns the sums over all partitions, or a refusal if one has no leader here. */
+  public Answer<QueueCounts> counts() {
+    return sum(QueueState.Moment::counts);
+  }
+
+  private Answer<QueueCounts> sum(Function<QueueState.Moment, QueueCounts> count) {
+    QueueCounts sum = QueueCounts.NONE;
+    for (QueuePartition partition : partitions) {
+      Optional<QueueCounts> counts = partition.look(count);
+      if (counts.isEmpty()) {
+        return Answer.refused(partition.unavailable());
+      }
+      sum = sum.plus(counts.get());
+    }
+    return Answer.ok(sum);
+  }
+
+  /** Returns about the time of the oldest event that the workers owe. */
+  public Optional<Instant> oldest() {
+    return partitions.stream()
+        .flatMap(one -> one.oldestMs().stream().mapToObj(Instant::ofEpochMilli))
+        .min(Instant::compareTo);
+  }
+}
