@@ -150,3 +150,15 @@ var ProblemDocument;
  *   authentication: string, rights: !Array<string>, token: string, warnings: (!Array<string>|undefined)}}
  */
 var Lists;
+
+/**
+ * @typedef {{name: string, cluster: string, topics: !Array<string>, paused: boolean, webhook: boolean, failing: boolean, dead: number,
+ *   oldest_at: ?string}}
+ */
+var QueueDocument;
+
+/** @typedef {{queues: !Array<QueueDocument>}} */
+var QueueList;
+
+/** @typedef {{delivery: number, reason: string}} */
+var DeadLetter;

@@ -7,6 +7,7 @@ import { Cluster } from './cluster.js';
 import { Group } from './group.js';
 import { Groups } from './groups.js';
 import { Overview } from './overview.js';
+import { Queue, Queues } from './queues.js';
 import { Reference } from './reference.js';
 import { callerName, isReadOnly, learnRights, setReadOnly } from './rights.js';
 import { link, refine, useRoute } from './route.js';
@@ -18,6 +19,7 @@ const PLACES = [
   ['', 'Overview'],
   ['topics', 'Topics'],
   ['groups', 'Groups'],
+  ['queues', 'Queues'],
   ['access', 'Access'],
   ['api', 'API'],
 ];
@@ -38,6 +40,10 @@ function viewOf([place = '', ...names]) {
       return h(Groups, { key });
     case 'group':
       return h(Group, { key, cluster: names[0], name: names[1] });
+    case 'queues':
+      return h(Queues, { key });
+    case 'queue':
+      return h(Queue, { key, cluster: names[0], name: names[1] });
     case 'access':
       return h(Access, { key: place, tab: names[0] });
     case 'api':

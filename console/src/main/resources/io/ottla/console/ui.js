@@ -57,6 +57,7 @@ const ICONS = {
   overview: 'M3 13h4l3-8 4 14 3-6h4',
   topics: 'M4 5h16v5H4zM4 14h16v5H4z',
   groups: 'M3 12h7M10 12l4-6h7M10 12h11M10 12l4 6h7',
+  queues: 'M4 7v10M9 7v10M13 12h8M17 8l4 4-4 4',
   access: 'M5 11h14v9H5zM8 11V8a4 4 0 0 1 8 0v3',
   api: 'M8 7l-5 5 5 5M16 7l5 5-5 5',
   good: 'M6 13l4 4 8-9',

@@ -54,6 +54,8 @@ class LooksIT {
               Map.entry("api/createTopic", "Try it"),
               Map.entry("groups", "readers"),
               Map.entry("group/c1/readers", "Members"),
+              Map.entry("queues", "mappers"),
+              Map.entry("queue/c1/mappers", "no such place"),
               Map.entry("access", "Authentication is off."),
               Map.entry("access/consumers", "readers"),
               Map.entry("access/producers", "web-1"),
@@ -71,6 +73,7 @@ class LooksIT {
     console.api().post("/topic", Api.object().put("name", "orders")).expect(201);
     console.api().get("/events?topic=quakes&group=readers&max_events=900").expect(200);
     console.api().post("/producer", Api.object().put("name", "web-1")).expect(201);
+    QueuePageIT.createWithDeadLetters(console.api(), "mappers", "no such place");
   }
 
   private static void show(String view) {

@@ -1,0 +1,44 @@
+package io.ottla.browser;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+
+import io.ottla.testkit.Api;
+import java.io.IOException;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** A queue, steered from the console. */
+class QueuePageIT {
+  @RegisterExtension static final Console console = Console.ofSharedServer();
+
+  static void createWithDeadLetters(Api api, String name, String reason)
+      throws IOException, InterruptedException {
+    api.post("/queue", Api.object().put("name", name).set("topics", Api.parse("[\"quakes\"]")))
+        .expect(201);
+    var job = api.post("/queue/" + name + "/take", Api.object().put("max_events", 4)).expect(200);
+    api.post(
+            "/queue/" + name + "/ack",
+            Api.object().put("reason", reason).set("reject", job.get("lease")))
+        .expect(200);
+  }
+
+  @Test
+  void aQueueIsPausedAndItsDeadLettersAreSentAgainOrDiscarded()
+      throws IOException, InterruptedException {
+    createWithDeadLetters(console.api(), "steered", "<b>no markup</b>");
+    console.open("queues");
+
+    console.click("Pause steered");
+    assertThat(console.rows("Queues")).containsText("Paused");
+    console.link("steered").click();
+    assertThat(console.text("<b>no markup</b>")).hasCount(4);
+
+    console.button("Send again").first().click();
+    assertThat(console.rows("Dead letters")).hasCount(3);
+    console.button("Discard").first().click();
+    console.click("Discard for good");
+    assertThat(console.stat("Dead")).hasText("2");
+    console.click("Send all again");
+    assertThat(console.text("There are none.")).isVisible();
+  }
+}
