@@ -18,6 +18,7 @@
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-client</artifactId></dependency>
     <!-- For the formats of tokens, certificates and backups. -->
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-server</artifactId></dependency>
+    <dependency><groupId>com.standardwebhooks</groupId><artifactId>standardwebhooks</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-core</artifactId></dependency>
 

@@ -15,6 +15,8 @@ export interface NewEvent {
   partition?: number;
   /** Milliseconds since 1970. */
   timestamp?: number;
+  /** Queues hold the event back for this time. */
+  delay_ms?: number;
 }
 
 /** An event that was read. A value that is not JSON is in `value_base64`. Nothing checks that `value` is a `T`. */
@@ -27,11 +29,7 @@ export interface StoredEvent<T = unknown> extends NewEvent {
 }
 
 /** The place of a published event. `repeated` is true if an earlier request had appended it. */
-export interface Receipt {
-  partition: number;
-  offset: number;
-  repeated: boolean;
-}
+export type Receipt = { partition: number; offset: number; repeated: boolean };
 
 export interface Options {
   token?: string;
@@ -66,6 +64,7 @@ export interface ReadOptions {
 type Problem = { code: string; detail?: string; status?: number; retriable?: boolean; appended?: false | 'unknown' };
 type Published = { events: { partition: number; offset: number; repeated?: boolean; error?: Problem }[] };
 type Page<T> = { consumer_id: number; cursor: string; events: StoredEvent<T>[]; skipped?: unknown };
+type Job<T> = { lease: string | null; lease_ms: number; events: StoredEvent<T>[] };
 
 /** A refusal by the server, or one of the client's own codes: `no_answer`, `tls_failed`, `bad_answer`, `buffer_full`. */
 export class OttlaError extends Error {
@@ -84,6 +83,9 @@ export class OttlaError extends Error {
     this.appended = problem.appended ?? 'unknown';
   }
 }
+
+/** A worker's handler throws this to make its event a dead letter at once. */
+export class Rejected extends Error {}
 
 const REQUEST_TIMEOUT_MS = 30_000;
 const POLL_WAIT_MS = 10_000;
@@ -136,6 +138,25 @@ export class Ottla {
         if (offsets.length > 0) await this.#attempt('POST', '/offset', { consumer_id, offsets });
       }
     }
+  }
+
+  /** Works off a queue, one event at a time, and renews its lease. A handler that returns accepts it, and one that throws releases it. */
+  async work<T>(queue: string, handle: (event: StoredEvent<T>) => unknown, signal?: AbortSignal): Promise<void> {
+    const [path, id, cluster] = [`/queue/${encodeURIComponent(queue)}`, crypto.randomUUID(), this.options.cluster];
+    let verdict: object | undefined;
+    for (let failures = 0; !signal?.aborted; ) {
+      const job = await this.request<Job<T>>('POST', `${path}/take`, { cluster, id, wait_ms: POLL_WAIT_MS, ...verdict }, signal)
+        .catch((error) => (signal?.aborted ? undefined : error.retriable ? backOff(this, error, failures++) : Promise.reject(error)));
+      if (job) [verdict, failures] = [undefined, 0];
+      if (!job?.lease) continue;
+      job.events.forEach(extractId);
+      const renewals = setInterval(() => this.#attempt('POST', `${path}/ack`, { cluster, renew: job.lease }), job.lease_ms / 3);
+      verdict = await Promise.resolve(job.events[0]).then(handle).then(
+        () => ({ accept: job.lease }),
+        (error) => ({ [error instanceof Rejected ? 'reject' : 'release']: job.lease, reason: [...String(error)].slice(0, 200).join('') }),
+      ).finally(() => clearInterval(renewals));
+    }
+    if (verdict) await this.#attempt('POST', `${path}/ack`, { cluster, ...verdict });
   }
 
   /** Yields the events of all partitions as they arrive, without a group. It continues at its place after a failure. */

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Ottla } from 'ottla';
+import { Ottla, Rejected } from 'ottla';
 import { freePort, serve, start, startOttla, startProxy, until } from './harness.mjs';
 
 const range = (length) => Array.from({ length }, (_, n) => n);
@@ -38,6 +38,25 @@ test('the Node client', async (suite) => {
     assert.deepEqual(await ottla.publish(topic, event), { partition: 1, offset: 0, repeated: false });
     for await (const read of ottla.stream(topic)) return assert.deepEqual(read, { ...event, topic, offset: 0 });
     assert.fail('The stream ended.');
+  });
+
+  await it('works off a queue through a lost answer, and renews its lease', async ({ ottla, topic, proxy }) => {
+    await server.ask('/queue', { name: topic, topics: [topic], lease_ms: 3000, ordered: true });
+    await fill(topic, ['bad', 'flaky', 'slow']);
+    proxy.loseAnswer(/"reject"/);
+    const stop = new AbortController();
+    const seen = [];
+    await ottla.work(topic, async ({ value }) => {
+      if (seen.push(value) <= 2) throw value === 'bad' ? new Rejected('never') : new Error('later');
+      if (value !== 'slow') return;
+      seen.push(...(await server.ask(`/queue/${topic}/take`, { wait_ms: 4000 })).events);
+      stop.abort();
+    }, stop.signal);
+
+    assert.deepEqual(seen, ['bad', 'flaky', 'flaky', 'slow']);
+    const { accepted, dead } = await server.ask(`/queue/${topic}`);
+    assert.deepEqual([accepted, dead], [2, 1]);
+    await assert.rejects(ottla.work('none', () => {}), { code: 'queue_not_found' });
   });
 
   await it('appends once if an answer is lost', async ({ ottla, topic, proxy }) => {

@@ -1,15 +1,14 @@
-// Runs the code of docs/clients.md and docs/recipes.md as printed. Only the server's address and the token are replaced.
+// Runs the code of docs/clients.md, queues.md and recipes.md as printed. Only the server's address and the token are replaced.
 import assert from 'node:assert/strict';
 import { execFileSync, execSync } from 'node:child_process';
-import { createHmac } from 'node:crypto';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { freePort, openPage, serve, start, startOttla, startProxy, until } from './harness.mjs';
 
 // The first line of each block is a comment with its file's name.
-const pages = readFileSync('clients.md', 'utf8') + readFileSync('recipes.md', 'utf8');
+const pages = ['clients.md', 'queues.md', 'recipes.md'].map((page) => readFileSync(page, 'utf8')).join('');
 const blocks = new Map([...pages.matchAll(/^```\w*\n(.*?)^```/gms)].map(([, code]) => [code.split(/\s/)[1], code]));
+blocks.set('two-lines.sh', readFileSync('README.md', 'utf8').match(/^while job=.*\n.*\n/m)[0]);
 const untested = new Set(blocks.keys());
 const timeout = 300_000;
 
@@ -110,21 +109,44 @@ test('the pages', async (suite) => {
     assert.equal(sql('SELECT sum(cents) FROM revenue'), '15');
   });
 
-  await it('a poison message becomes a dead letter, and blocks nothing', async (t) => {
-    // Order 1 always fails, and order 2 fails at its first attempt.
-    writeFileSync('payments.py', `import sys\ndef charge(order):
-      print(order["cents"])
-      assert order["cents"] > (2 if sys.argv[1] == "orders" else 1), "declined"`);
-    await place(1, 2, 3);
-    extract('retry.py', server);
-    const workers = ['orders', 'orders.retry'].map((topic) => start(t, ['python3', 'retry.py', topic], env));
-    await until(async () => (await cents('orders.dead')).length);
+  const accepted = async (queue) => (await server.ask(`/queue/${queue}`)).accepted;
 
-    assert.deepEqual(workers.map((worker) => worker.output), ['1\n2\n3\n', '1\n2\n1\n']);
-    assert.deepEqual(await cents('orders.dead'), [1]);
-    const [[order], [letter]] = await Promise.all(['orders', 'orders.dead'].map(server.events));
-    assert.match(letter.headers.error, /declined/);
-    assert.ok(letter.timestamp - order.timestamp >= 10_000);
+  await it('a worker that is killed between its publish and its accept makes each invoice once', async (t) => {
+    await run(t, ['sh', extract('queue.sh', server)], env);
+    await place(1, -2, 3);
+    const proxy = await startProxy(t, server.url);
+    const worker = start(t, ['python3', extract('invoice.py', proxy)]);
+    await proxy.loseAnswer(/invoice-o-3/, worker.kill);
+    assert.deepEqual([await cents('invoices'), await accepted('billing')], [[1, 3], 1]);
+
+    start(t, ['python3', 'invoice.py']);
+    await until(async () => (await accepted('billing')) === 2);
+    assert.deepEqual(await cents('invoices'), [1, 3]);
+  });
+
+  await it('a poison message becomes a dead letter, blocks nothing, and is done after a redrive', async (t) => {
+    writeFileSync('charge.sh', 'cents=$(jq .cents); echo $cents; exit $cents');
+    await place(1, 65, 0);
+    const worker = start(t, ['sh', extract('work.sh', server)], env);
+    await until(async () => (await server.ask('/queue/billing')).dead === 2);
+    assert.deepEqual(worker.output.match(/^\d+$/gm).sort(), ['0', '1', '1', '1', '65']);
+
+    writeFileSync('charge.sh', 'true');
+    assert.match(await run(t, ['sh', '-e', extract('redrive.sh', server)], env), /"reason":"exit code 1".*\n.*"reason":"exit code 65"/);
+    await until(async () => (await accepted('billing')) === 3);
+  });
+
+  await it("the README's two lines are a worker, through a failure and a killed server", async (t) => {
+    writeFileSync('send-mails', '#!/bin/sh\nmkdir failed-once 2>/dev/null && exit 1\ncat', { mode: 0o755 });
+    await server.ask('/queue', { name: 'senders', topics: ['orders'], lease_ms: 2000 });
+    await place(1, 2);
+    const worker = start(t, ['bash', extract('two-lines.sh', server)]);
+    await until(async () => (await accepted('senders')) === 2);
+    await server.kill();
+    await server.start();
+    await place(3);
+    await until(async () => (await accepted('senders')) === 3);
+    assert.deepEqual(worker.output.match(/\d+/g).sort(), ['1', '2', '3']);
   });
 
   await it('a relay that is killed between publish and delete stores each row once', async (t) => {
@@ -144,20 +166,14 @@ test('the pages', async (suite) => {
     assert.equal(proxy.requests.length, 102, 'Only one row is sent twice, because the second relay waits.');
   });
 
-  await it('the webhook forwarder signs, retries and gives up', async (t) => {
-    const received = [];
-    const WEBHOOK_URL = await serve(t, async (request, response) => {
-      const body = await text(request);
-      const isSigned = request.headers['x-signature'] === createHmac('sha256', 'secret').update(body).digest('hex');
-      received.push(isSigned && JSON.parse(body).order.cents);
-      if (received.length === 1) response.destroy();
-      else response.writeHead(received.at(-1) === 2 ? 500 : 200).end();
-    });
-    await place(1, 2, 3);
-    start(t, ['node', extract('webhook.mjs', server)], { WEBHOOK_URL, WEBHOOK_SECRET: 'secret' });
-    await until(() => server.hasCommittedAll('webhook', 'orders'));
-    assert.deepEqual(received, [1, 1, 2, 2, 2, 2, 3]);
-    assert.deepEqual(await cents('orders.dead'), [2]);
+  await it('the listener prints what a webhook sends, and refuses what is not signed', async (t) => {
+    const port = await freePort();
+    blocks.set('webhook.sh', blocks.get('webhook.sh').replaceAll('9000', port));
+    const listener = start(t, ['sh', extract('webhook.sh', server)]);
+    await until(async () => (await fetch(`http://127.0.0.1:${port}`, { method: 'POST', body: 'forged' })).status === 401);
+    await place(7);
+    await until(() => accepted('shop'));
+    assert.equal(listener.output, '{"cents":7}\n');
   });
 
   await it('the export has exactly one day', async (t) => {

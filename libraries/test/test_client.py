@@ -19,7 +19,7 @@ from itertools import islice
 from urllib.error import HTTPError
 from urllib.request import Request, urlopen
 
-from ottla import Ottla, OttlaError, Receipt
+from ottla import Ottla, OttlaError, Receipt, Rejected
 
 
 def free_port():
@@ -144,6 +144,27 @@ class ClientTest(unittest.TestCase):
         with self.assertRaises(OttlaError) as caught:
             yield
         self.assertEqual({name: getattr(caught.exception, name) for name in expected}, expected)
+
+    def test_a_worker_finishes_each_event_through_a_lost_answer_and_renews_its_lease(self):
+        server.ask("/queue", name="q", topics=[self.topic], lease_ms=3000, ordered=True)
+        self.fill(3)
+        self.ottla.publish(self.topic, 3, key="k", delay=3600)
+        self.lose_answer('"reject"')
+        stop, seen = threading.Event(), []
+
+        def handle(event):
+            seen.append(event.value)
+            if len(seen) <= 2:
+                raise Rejected("never") if event.value == 0 else ValueError("later")
+            if event.value == 2:
+                seen.extend(server.ask("/queue/q/take", wait_ms=4000)["events"])
+                stop.set()
+
+        self.ottla.work("q", handle, stop=stop)
+
+        self.assertEqual(seen, [0, 1, 1, 2])
+        self.assertEqual([server.ask("/queue/q")[count] for count in ("accepted", "dead", "waiting")], [2, 1, 1])
+        self.assertRaises(OttlaError, self.ottla.work, "none", handle)
 
     def test_reads_events_as_they_were_published(self):
         events = [("ö-1", "🫖", {"a": ["ü\n", None]}, {"h": "web"}), ("2", b"\xff", b"\0\xff", {"h": b"\xfe"}), ("3", "", None, {})]

@@ -13,13 +13,13 @@ from base64 import b64decode, b64encode
 from collections import deque
 from collections.abc import Callable, Generator, Mapping
 from concurrent.futures import Future
-from contextlib import closing, suppress
+from contextlib import closing
 from dataclasses import dataclass
 from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
 from typing import Any, Literal, Self
-from urllib.parse import urlencode, urlsplit
+from urllib.parse import quote, urlencode, urlsplit
 
-__all__ = ["Event", "Ottla", "OttlaError", "Producer", "Receipt"]
+__all__ = ["Event", "Ottla", "OttlaError", "Producer", "Receipt", "Rejected"]
 
 _LOG = logging.getLogger("ottla")
 _REQUEST_TIMEOUT = 30
@@ -62,11 +62,15 @@ class OttlaError(Exception):
         self.appended: Literal[False, "unknown"] = problem.get("appended", "unknown")
 
 
+class Rejected(Exception):
+    """A worker's handler raises this to make its event a dead letter at once."""
+
+
 class _Pending:
     """An event on its way to the server."""
 
-    def __init__(self, value: object, id: str | None, key: str | bytes | None, headers: _Headers | None, partition: int | None) -> None:
-        event = _encode("key", key) | _encode("value", value) | _encode("partition", partition)
+    def __init__(self, value: object, id: str | None, key: str | bytes | None, headers: _Headers | None, **more: int | None) -> None:
+        event = _encode("key", key) | _encode("value", value) | {name: number for name, number in more.items() if number is not None}
         event["id"] = str(uuid.uuid4()) if id is None else id
         if headers:
             event["header_list"] = [_encode("name", name) | _encode("value", content) for name, content in headers.items()]
@@ -92,20 +96,17 @@ class Ottla:
         if re.search("[^!-~]", token or ""):
             raise ValueError("The token may only have visible ASCII characters.")
         self._headers = {"Content-Type": "application/json"} | ({"Authorization": f"Bearer {token}"} if token else {})
-        self._cluster = {"cluster": cluster} if cluster else {}
-        self._tls, self._retry_for = tls, retry_for
-        self._lock = threading.Lock()  # Guards the three fields below.
-        self._node = 0
-        self._idle: list[HTTPConnection] = []
-        self._last_use = (os.getpid(), time.monotonic())
+        self._cluster, self._tls, self._retry_for = {"cluster": cluster} if cluster else {}, tls, retry_for
+        self._lock = threading.RLock()  # Guards the four fields below.
+        self._node, self._idle, self._pid, self._used_at = 0, list[HTTPConnection](), os.getpid(), time.monotonic()
 
     def publish(self, topic: str, value: object, *, id: str | None = None, key: str | bytes | None = None,
-                headers: _Headers | None = None, partition: int | None = None) -> Receipt:
-        """Publishes one event, and returns when it is committed. Raises OttlaError.
+                headers: _Headers | None = None, partition: int | None = None, delay: float = 0) -> Receipt:
+        """Publishes one event, and returns when it is committed. Queues hold it back for `delay`. Raises OttlaError.
 
         `value` is bytes, None for a tombstone, or anything that `json.dumps` takes. `id` has 1 to 256 bytes, and is random by default.
         """
-        event = _Pending(value, id, key, headers, partition)
+        event = _Pending(value, id, key, headers, partition=partition, delay_ms=round(delay * 1000) or None)
         self._deliver(topic, [event])
         return event.future.result()
 
@@ -121,13 +122,11 @@ class Ottla:
         A group without a commit begins at `start`: earliest, latest or an ISO 8601 time. Operators see the member as `client_id`.
         A dead member keeps its partitions for `session_timeout`, which is 1 to 3600.
         """
-        stop = stop or threading.Event()
-        committed = None
+        stop, committed = stop or threading.Event(), None
         subscription = {"topics": [topic], "group": group, "from": start, "auto_commit": False, **_encode("client_id", client_id)}
         with closing(self._pages(subscription, session_timeout, stop)) as pages:
             for page in pages:
-                member = {"consumer_id": page["consumer_id"]}
-                handled = {}
+                member, handled = {"consumer_id": page["consumer_id"]}, {}
                 try:
                     for event in map(_event, page["events"]):
                         if stop.is_set():
@@ -136,57 +135,76 @@ class Ottla:
                         handled[event.partition] = {"topic": topic, "partition": event.partition, "offset": event.offset + 1}
                     handled.clear()
                     # A cursor covers all pages before it, so the next commit makes up for one that fails.
-                    if page["cursor"] != committed and self._commit(member | {"cursor": page["cursor"]}):
-                        committed = page["cursor"]
+                    error = page["cursor"] != committed and self._attempt("POST", "/offset", member | {"cursor": page["cursor"]})
+                    if error and not error.retriable and error.code != "not_assigned":
+                        raise error
+                    committed = committed if error else page["cursor"]
                 finally:
                     if handled:
                         self._attempt("POST", "/offset", member | {"offsets": list(handled.values())})
 
+    def work(self, queue: str, handle: Callable[[Event], object], *, stop: threading.Event | None = None) -> None:
+        """Works off a queue, one event at a time, and renews its lease. A handler's return accepts it, and an exception releases it."""
+        stop, path, failures = stop or threading.Event(), f"/queue/{quote(queue, safe='')}", 0
+        ack, take, verdict = f"{path}/ack", {**self._cluster, "id": str(uuid.uuid4()), "wait_ms": _POLL_WAIT_MS}, dict[str, str]()
+        while not stop.is_set():
+            try:
+                job, verdict, failures = self.request("POST", f"{path}/take", {**take, **verdict}), {}, 0
+            except OttlaError as error:
+                stop.wait(_back_off(error, failures := failures + 1))
+                continue
+            for event in job["events"]:
+                done = _every(job["lease_ms"] / 3000, lambda: self._attempt("POST", ack, self._cluster | {"renew": job["lease"]}))
+                try:
+                    handle(_event(event))
+                    verdict = {"accept": job["lease"]}
+                except Exception as error:
+                    verdict = {"reject" if isinstance(error, Rejected) else "release": job["lease"], "reason": repr(error)[:200]}
+                finally:
+                    done.set()
+        self._attempt("POST", ack, self._cluster | verdict)
+
     def stream(self, topic: str, *, start: str = "earliest", stop: threading.Event | None = None) -> Generator[Event, None, None]:
         """Yields the events of all partitions as they arrive, without a group. It continues at its place after a failure."""
-        stop = stop or threading.Event()
-        with closing(self._pages({"topics": [topic], "from": start}, 45, stop)) as pages:
+        with closing(self._pages({"topics": [topic], "from": start}, 45, stop := stop or threading.Event())) as pages:
             for page in pages:
                 yield from (_event(fields) for fields in page["events"] if not stop.is_set())
 
     def request(self, method: str, path: str, body: Mapping[str, object] | bytes | None = None) -> Any:
         """Sends any request of the HTTP API once, and returns its JSON. Raises OttlaError, also after 30 s of silence."""
-        data = json.dumps(body).encode() if isinstance(body, Mapping) else body
         node, connection = self._connection()
         url = self._urls[node]
         try:
-            connection.request(method, url.path + path, data, self._headers)
+            connection.request(method, url.path + path, json.dumps(body).encode() if isinstance(body, Mapping) else body, self._headers)
             answer = _parse_answer(connection.getresponse())
         except (OttlaError, OSError, HTTPException, json.JSONDecodeError) as raised:
             connection.close()
-            error = raised if isinstance(raised, OttlaError) else _network_error(url.geturl(), raised)
+            if isinstance(raised, ssl.SSLError) and re.search("CERT|WRONG_VERSION_NUMBER", str(raised)):
+                raise OttlaError("tls_failed", f"TLS with {url.geturl()} failed: {raised}", appended=False) from None
+            error = raised if isinstance(raised, OttlaError) else OttlaError("no_answer", f"{url.netloc}: {raised}", retriable=True)
             with self._lock:
                 if error.retriable and self._node == node:
                     self._node = (node + 1) % len(self._urls)
-                    self._close_idle()
+                    self.close()
             raise error from None
         with self._lock:
             self._idle.append(connection)
-            self._last_use = (os.getpid(), time.monotonic())
+            self._pid, self._used_at = os.getpid(), time.monotonic()
             if self._node != node:
-                self._close_idle()
+                self.close()
         return answer
 
     def close(self) -> None:
         """Closes the idle connections. The client stays usable."""
         with self._lock:
-            self._close_idle()
-
-    def _close_idle(self) -> None:
-        while self._idle:
-            self._idle.pop().close()
+            while self._idle:
+                self._idle.pop().close()
 
     def _connection(self) -> tuple[int, HTTPConnection]:
         with self._lock:
             # A forked process must not share its parent's sockets, and a proxy may have closed old ones.
-            pid, used_at = self._last_use
-            if pid != os.getpid() or time.monotonic() - used_at > 4:
-                self._close_idle()
+            if self._pid != os.getpid() or time.monotonic() - self._used_at > 4:
+                self.close()
             url = self._urls[self._node]
             if self._idle:
                 return self._node, self._idle.pop()
@@ -197,11 +215,9 @@ class Ottla:
     def _deliver(self, topic: str, batch: list[_Pending]) -> None:
         deadline, failures = batch[-1].queued_at + self._retry_for, 0
         while failed := self._post(topic, batch):
-            batch = list(failed)
-            error = min(failed.values(), key=lambda each: each.retriable)
+            batch, error = list(failed), min(failed.values(), key=lambda each: each.retriable)
             if error.retriable and time.monotonic() < deadline:
-                time.sleep(_back_off(error, failures))
-                failures += 1
+                time.sleep(_back_off(error, failures := failures + 1))
             elif not error.retriable and len(batch) > 1 and error.status in (207, 400, 413, 422):
                 # The server refuses good events together with a bad one. Halving the batch finds the bad one, and keeps the order.
                 self._deliver(topic, batch[: len(batch) // 2])
@@ -233,15 +249,8 @@ class Ottla:
         """Joins, polls and leaves. Each poll names the last cursor, so the server repeats an answer that was lost."""
         subscription = {**subscription, **self._cluster, "session_timeout_ms": round(session_timeout * 1000)}
         consumer_id: int | None = None
-        resume, failures, left = "", 0, threading.Event()
-
-        def send_heartbeats() -> None:
-            while not left.wait(session_timeout / 3):
-                if member := consumer_id:
-                    with suppress(OttlaError):  # The next commit or poll reports the reason.
-                        self.request("POST", f"/consumer/{member}/heartbeat")
-
-        threading.Thread(target=send_heartbeats, name="ottla-heartbeats", daemon=True).start()
+        resume, failures = "", 0
+        left = _every(session_timeout / 3, lambda: (member := consumer_id) and self._attempt("POST", f"/consumer/{member}/heartbeat"))
         try:
             while not stop.is_set():
                 try:
@@ -252,25 +261,15 @@ class Ottla:
                         _LOG.warning("Events were deleted before they were read: %s", page["skipped"])
                     yield page
                 except OttlaError as error:
-                    if not error.retriable and error.code != "poll_superseded":
-                        raise
+                    stop.wait(_back_off(error, failures := failures + 1))
                     # Without a cursor, this consumer would continue after the lost answer. A new one begins at the committed offsets.
                     if consumer_id and not resume:
                         self._attempt("DELETE", f"/consumer/{consumer_id}")
                         consumer_id = None
-                    stop.wait(_back_off(error, failures))
-                    failures += 1
         finally:
             left.set()
             if consumer_id:
                 self._attempt("DELETE", f"/consumer/{consumer_id}")
-
-    def _commit(self, body: Mapping[str, object]) -> bool:
-        """Returns False after a temporary failure, or if another member has taken over a partition."""
-        error = self._attempt("POST", "/offset", body)
-        if error and not error.retriable and error.code != "not_assigned":
-            raise error
-        return not error
 
     def _attempt(self, method: str, path: str, body: Mapping[str, object] | None = None) -> OttlaError | None:
         """Sends a request whose failure loses no event, and returns that failure."""
@@ -304,9 +303,9 @@ class Producer:
         self.flush()
 
     def send(self, value: object, *, id: str | None = None, key: str | bytes | None = None,
-             headers: _Headers | None = None, partition: int | None = None) -> Future[Receipt]:
+             headers: _Headers | None = None, partition: int | None = None, delay: float = 0) -> Future[Receipt]:
         """Queues an event, with the arguments of `Ottla.publish`. Blocks while the buffer is full."""
-        event = _Pending(value, id, key, headers, partition)
+        event = _Pending(value, id, key, headers, partition=partition, delay_ms=round(delay * 1000) or None)
         with self._changed:
             while (held := self._queued_bytes - self._done_bytes) and held + len(event.json) > self._buffer_bytes:
                 self._await_done(self._done_bytes + 1)
@@ -346,9 +345,8 @@ class Producer:
             try:
                 self._deliver(batch)
             except Exception as unexpected:  # Nobody must wait forever for a future.
-                for event in batch:
-                    if not event.future.done():
-                        event.future.set_exception(unexpected)
+                for future in (event.future for event in batch if not event.future.done()):
+                    future.set_exception(unexpected)
             with self._changed:
                 for event in batch:
                     self._failure = self._failure or event.future.exception()
@@ -356,6 +354,15 @@ class Producer:
                 self._changed.notify_all()
                 if not self._queue:
                     return
+
+
+def _every(seconds: float, action: Callable[[], object]) -> threading.Event:
+    """Repeats an action on a thread of its own, until the returned event is set."""
+    def repeat(done: threading.Event) -> None:
+        while not done.wait(seconds):
+            action()
+    threading.Thread(target=repeat, args=[done := threading.Event()], name="ottla-timer", daemon=True).start()
+    return done
 
 
 def _encode(name: str, content: object) -> dict[str, object]:
@@ -380,18 +387,13 @@ def _parse_answer(response: HTTPResponse) -> Any:
         return None if status == 204 else json.loads(body)
     if content_type == "application/problem+json":
         raise OttlaError(**json.loads(body))
-    detail = f"The answer is not Ottla's JSON: {status} {body[:200]!r}"
-    raise OttlaError("bad_answer", detail, status=status, retriable=status in (429, 502, 503, 504))
-
-
-def _network_error(url: str, error: Exception) -> OttlaError:
-    if isinstance(error, ssl.SSLError) and re.search("CERT|WRONG_VERSION_NUMBER", str(error)):
-        return OttlaError("tls_failed", f"TLS with {url} failed: {error}", appended=False)
-    return OttlaError("no_answer", f"{url} did not answer: {error}", retriable=True)
+    raise OttlaError("bad_answer", f"Not Ottla's JSON: {status} {body[:200]!r}", status=status, retriable=status in (429, 502, 503, 504))
 
 
 def _back_off(error: OttlaError, failures: int) -> float:
-    """Returns a longer pause after each failure, up to 2 s. The jitter keeps clients from returning all at once."""
-    if failures % 30 == 0:
+    """Raises a lasting error. Else returns a longer pause after each failure, up to 2 s. Jitter keeps clients from returning at once."""
+    if not error.retriable and error.code != "poll_superseded":
+        raise error
+    if failures % 30 == 1:
         _LOG.warning("Retrying: %s", error)
-    return min(0.05 * (1 << min(failures, 5)), 1) * random.uniform(1, 2)
+    return min(0.025 * (1 << min(failures, 6)), 1) * random.uniform(1, 2)

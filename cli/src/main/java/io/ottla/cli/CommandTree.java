@@ -10,6 +10,9 @@ import io.ottla.cli.group.GroupCommands;
 import io.ottla.cli.node.NodeCommands;
 import io.ottla.cli.offset.OffsetCommands;
 import io.ottla.cli.produce.ProduceCommand;
+import io.ottla.cli.queue.QueueCommands;
+import io.ottla.cli.queue.WebhookListen;
+import io.ottla.cli.queue.WorkCommand;
 import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ErrorLines;
 import io.ottla.cli.terminal.ExitCode;
@@ -33,6 +36,9 @@ final class CommandTree {
           "consume",
           "offset",
           "group",
+          "queue",
+          "work",
+          "webhook",
           "broker",
           "node",
           "token",
@@ -53,6 +59,9 @@ final class CommandTree {
     for (String name : NAMES.contains(first) ? List.of(first) : NAMES) {
       root.addSubcommand(name, command(name, console));
     }
+    if (first.equals("work")) {
+      root.setExpandAtFiles(false); // the command may be curl -d @file
+    }
     ErrorLines errors = new ErrorLines(console);
     root.setExecutionExceptionHandler(errors);
     root.setParameterExceptionHandler(errors);
@@ -68,6 +77,9 @@ final class CommandTree {
       case "consume" -> new CommandLine(new ConsumeCommand(c));
       case "offset" -> noun("Shows and changes how far groups are.", OffsetCommands.on(c));
       case "group" -> noun("Shows and deletes consumer groups.", GroupCommands.on(c));
+      case "queue" -> noun("Makes, shows, changes and deletes queues.", QueueCommands.on(c));
+      case "work" -> new CommandLine(new WorkCommand(c));
+      case "webhook" -> noun("Helps to try webhooks.", List.of(new WebhookListen(c)));
       case "broker" -> noun("Stops and starts brokers.", BrokerCommands.on(c));
       case "node" -> noun("Shows the nodes, and replaces lost ones.", NodeCommands.on(c));
       case "token" -> noun("Makes, shows and revokes tokens.", TokenCommands.on(c));

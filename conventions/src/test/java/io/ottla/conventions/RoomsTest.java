@@ -128,6 +128,7 @@ class RoomsTest {
     "com.github.luben, log http",
     "com.google.re2j, broker",
     "com.nimbusds, access",
+    "com.standardwebhooks, cli",
     "io.github.bucket4j, access",
     "io.helidon, http",
     "io.prometheus, http",

@@ -78,6 +78,13 @@ public final class RestoreCommand extends AdminCommand {
         .say(
             "restored %d topics and the offsets of %d groups in cluster %s"
                 .formatted(restored.topics().size(), restored.groups(), restored.cluster()));
+    if (!restored.missingQueues().isEmpty()) {
+      console()
+          .say(
+              "a backup holds no queues or webhooks. Create these again, from a time that repeats"
+                  + " no finished work: "
+                  + String.join(", ", restored.missingQueues()));
+    }
     if (!restored.leftOut().isEmpty()) {
       console()
           .say(

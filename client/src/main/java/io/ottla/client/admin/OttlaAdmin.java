@@ -120,6 +120,75 @@ public final class OttlaAdmin implements AutoCloseable {
   }
 
   /**
+   * Creates a queue.
+   *
+   * @param cluster the cluster's name, or null
+   * @param queue the queue's name
+   * @param topics the topics that it works off
+   * @param settings the settings of {@code POST /queue}
+   * @return the new queue
+   */
+  public QueueDescription createQueue(
+      @Nullable String cluster, String queue, List<String> topics, Settings settings) {
+    Request request = Request.post("queue").field("name", queue).field("topics", topics);
+    return QueueDescription.of(send(settings.addTo(request.query("cluster", cluster))));
+  }
+
+  /**
+   * {@return the queues, webhooks among them}
+   *
+   * @param cluster the cluster's name; null for all clusters
+   */
+  public List<QueueDescription> listQueues(@Nullable String cluster) {
+    return send(Request.get("queue").query("cluster", cluster))
+        .objects("queues", QueueDescription::of);
+  }
+
+  /**
+   * {@return one queue}
+   *
+   * @param cluster the cluster's name, or null
+   * @param queue the queue's name
+   */
+  public QueueDescription describeQueue(@Nullable String cluster, String queue) {
+    return QueueDescription.of(send(Request.get("queue", queue).query("cluster", cluster)));
+  }
+
+  /**
+   * Changes a queue.
+   *
+   * @param cluster the cluster's name, or null
+   * @param queue the queue's name
+   * @param changes the settings of {@code PATCH /queue/NAME}
+   * @return the queue after the change
+   */
+  public QueueDescription alterQueue(@Nullable String cluster, String queue, Settings changes) {
+    return QueueDescription.of(
+        send(changes.addTo(Request.patch("queue", queue).query("cluster", cluster))));
+  }
+
+  /**
+   * Deletes a queue. Its topics stay.
+   *
+   * @param cluster the cluster's name, or null
+   * @param queue the queue's name
+   */
+  public void deleteQueue(@Nullable String cluster, String queue) {
+    send(Request.delete("queue", queue).query("cluster", cluster));
+  }
+
+  /**
+   * Gives all dead letters of a queue to its workers again.
+   *
+   * @param cluster the cluster's name, or null
+   * @param queue the queue's name
+   * @return the number of these events
+   */
+  public long redrive(@Nullable String cluster, String queue) {
+    return send(Request.post("queue", queue, "redrive").query("cluster", cluster)).number("count");
+  }
+
+  /**
    * Creates a topic and waits until all its partitions can be written.
    *
    * @param cluster the cluster's name; null for the only one. If there is none, {@code main} is

@@ -10,10 +10,16 @@ import java.util.List;
  * @param topics the names of the restored topics
  * @param groups the number of consumer groups whose committed offsets were restored
  * @param leftOut the topics that had been deleted while the backup was made
+ * @param missingQueues the queues and webhooks that the topics had, which a backup does not hold
  * @param json the server's own document
  */
 public record RestoredBackup(
-    String cluster, List<String> topics, long groups, List<String> leftOut, String json) {
+    String cluster,
+    List<String> topics,
+    long groups,
+    List<String> leftOut,
+    List<String> missingQueues,
+    String json) {
 
   static RestoredBackup of(Fields fields) {
     return new RestoredBackup(
@@ -21,6 +27,7 @@ public record RestoredBackup(
         fields.texts("topics"),
         fields.number("groups"),
         fields.texts("left_out"),
+        fields.texts("missing_queues"),
         fields.json());
   }
 }

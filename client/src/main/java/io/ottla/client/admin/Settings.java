@@ -7,8 +7,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of a topic or a cluster, by their names in the HTTP API. The server checks them, and
- * its page {@code /docs} gives their units and bounds. Immutable.
+ * The settings of a topic, a queue or a cluster, by their names in the HTTP API. The server checks
+ * them, and its page {@code /docs} gives their units and bounds. Immutable.
  */
 public final class Settings {
   /** No settings: a new topic or cluster gets the defaults. */

@@ -4,6 +4,8 @@ import io.ottla.client.ServerAddress;
 import io.ottla.client.wire.Request;
 import io.ottla.client.wire.Transport;
 import java.time.Duration;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a partition from any offset or time, for which the server keeps no state. Tools that need
@@ -79,6 +81,21 @@ public final class OttlaReader implements AutoCloseable {
             .query("consumer_id", last.consumerId())
             .query("cursor", last.cursor())
             .query("auto_commit", false));
+  }
+
+  /**
+   * Reads dead letters of a queue. Their JSON has the members {@code delivery} and {@code reason}.
+   *
+   * @param cluster the cluster's name; null if only one can be meant
+   * @param queue the queue's name
+   * @param cursor the cursor of the page before; null for the first page
+   * @return up to 100 events; none behind the last page
+   */
+  public Page readDead(@Nullable String cluster, String queue, @Nullable String cursor) {
+    Request request =
+        Request.get("queue", queue, "dead").query("cluster", cluster).query("cursor", cursor);
+    PageParser.Parsed read = PageParser.read(transport.send(request).orThrow());
+    return new Page(read.events(), -1, -1, read.rest().optionalText("cursor"), Set.of());
   }
 
   /**

@@ -18,7 +18,7 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 
-/** Reads one answer to {@code GET /events}. A JSON value keeps its stored bytes. */
+/** Reads one answer with events. A JSON value keeps its stored bytes. */
 final class PageParser {
   private final JsonParser parser;
   private final byte[] body;
@@ -28,15 +28,18 @@ final class PageParser {
     this.body = body;
   }
 
-  static Page parse(Response answer) {
+  /** The events of an answer, and its other members. */
+  record Parsed(List<JsonEvent> events, Fields rest) {}
+
+  static Parsed read(Response answer) {
     try (JsonParser parser = Json.parser(answer.body())) {
-      return new PageParser(parser, answer.body()).page();
+      return new PageParser(parser, answer.body()).read();
     } catch (JacksonException | IllegalArgumentException e) {
       throw OttlaException.noAnswer("bad_answer", "The answer is not what it should be.", e);
     }
   }
 
-  private Page page() {
+  private Parsed read() {
     List<JsonEvent> events = new ArrayList<>();
     Map<String, Object> members = new HashMap<>();
     parser.nextToken();
@@ -51,11 +54,17 @@ final class PageParser {
         members.put(name, Json.value(parser));
       }
     }
-    if (events.isEmpty() && Boolean.FALSE.equals(members.get("leader"))) {
+    return new Parsed(events, new Fields(members));
+  }
+
+  static Page parse(Response answer) {
+    Parsed parsed = read(answer);
+    List<JsonEvent> events = parsed.events();
+    Fields rest = parsed.rest();
+    if (events.isEmpty() && Boolean.FALSE.equals(rest.members().get("leader"))) {
       throw OttlaException.noAnswer(
           "no_leader", "A partition has no leader, so its newest events may be missing.", null);
     }
-    Fields rest = new Fields(members);
     Long member = rest.optionalNumber("consumer_id");
     return member == null
         ? new Page(List.copyOf(events), rest.number("next_offset"), -1, null, Set.of())

@@ -42,6 +42,9 @@ final class EventJson {
     if (record.id() != null) {
       write(out, "id", Json.write(checkedId(record.id())));
     }
+    if (record.delayMs() != 0) {
+      write(out, "delay_ms", Json.write(record.delayMs()));
+    }
     if (record.key() != null) {
       Map.Entry<String, String> key = textOrBase64("key", record.key());
       write(out, key.getKey(), Json.write(key.getValue()));

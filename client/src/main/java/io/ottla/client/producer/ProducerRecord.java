@@ -3,6 +3,7 @@ package io.ottla.client.producer;
 import io.ottla.client.Header;
 import io.ottla.client.wire.JsonText;
 import io.ottla.client.wire.Utf8;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  *     unchanged
  * @param headers the headers; a name may occur several times
  * @param id the record's own id, see {@link #withId}; null for none
+ * @param delayMs the milliseconds for which queues hold the record back
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record ProducerRecord(
@@ -30,9 +32,16 @@ public record ProducerRecord(
     byte @Nullable [] key,
     byte @Nullable [] value,
     List<Header> headers,
-    @Nullable String id) {
+    @Nullable String id,
+    long delayMs) {
+  /** Checks that there is a topic, and copies the list of headers. */
+  public ProducerRecord {
+    Objects.requireNonNull(topic, "topic");
+    headers = List.copyOf(headers);
+  }
+
   /**
-   * Checks that there is a topic, and copies the list of headers.
+   * Creates a record without a delay.
    *
    * @param topic the topic's name
    * @param partition the partition's number, or null
@@ -50,14 +59,7 @@ public record ProducerRecord(
       byte @Nullable [] value,
       List<Header> headers,
       @Nullable String id) {
-    // With a compact constructor, callers in other modules would not see the arrays' @Nullable.
-    this.topic = Objects.requireNonNull(topic, "topic");
-    this.partition = partition;
-    this.timestamp = timestamp;
-    this.key = key;
-    this.value = value;
-    this.headers = List.copyOf(headers);
-    this.id = id;
+    this(topic, partition, timestamp, key, value, headers, id, 0);
   }
 
   /**
@@ -90,7 +92,7 @@ public record ProducerRecord(
    * @param number the partition's number
    */
   public ProducerRecord withPartition(int number) {
-    return new ProducerRecord(topic, number, timestamp, key, value, headers, id);
+    return new ProducerRecord(topic, number, timestamp, key, value, headers, id, delayMs);
   }
 
   /**
@@ -99,7 +101,7 @@ public record ProducerRecord(
    * @param millis milliseconds since 1970
    */
   public ProducerRecord withTimestamp(long millis) {
-    return new ProducerRecord(topic, partition, millis, key, value, headers, id);
+    return new ProducerRecord(topic, partition, millis, key, value, headers, id, delayMs);
   }
 
   /**
@@ -110,7 +112,7 @@ public record ProducerRecord(
   public ProducerRecord withHeader(Header header) {
     List<Header> more = new ArrayList<>(headers);
     more.add(header);
-    return new ProducerRecord(topic, partition, timestamp, key, value, more, id);
+    return new ProducerRecord(topic, partition, timestamp, key, value, more, id, delayMs);
   }
 
   /**
@@ -122,7 +124,17 @@ public record ProducerRecord(
    * @return the new record
    */
   public ProducerRecord withId(String newId) {
-    return new ProducerRecord(topic, partition, timestamp, key, value, headers, newId);
+    return new ProducerRecord(topic, partition, timestamp, key, value, headers, newId, delayMs);
+  }
+
+  /**
+   * {@return the same record, which queues give to their workers only later}
+   *
+   * @param delay up to 30 days, from the moment at which the record is stored
+   */
+  public ProducerRecord withDelay(Duration delay) {
+    return new ProducerRecord(
+        topic, partition, timestamp, key, value, headers, id, delay.toMillis());
   }
 
   @Override

@@ -1,0 +1,5 @@
+/** The commands for queues and webhooks: {@code queue}, {@code work} and {@code webhook}. */
+@NullMarked
+package io.ottla.cli.queue;
+
+import org.jspecify.annotations.NullMarked;

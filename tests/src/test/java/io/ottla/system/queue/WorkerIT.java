@@ -1,0 +1,70 @@
+package io.ottla.system.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ottla.client.OttlaException;
+import io.ottla.client.admin.OttlaAdmin;
+import io.ottla.client.admin.Settings;
+import io.ottla.client.consumer.OttlaWorker;
+import io.ottla.client.producer.OttlaProducer;
+import io.ottla.client.producer.ProducerConfig;
+import io.ottla.client.producer.ProducerRecord;
+import io.ottla.system.SharedServer;
+import io.ottla.testkit.Api;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** The Java library's worker, against a server. */
+class WorkerIT {
+  @RegisterExtension private static final SharedServer SERVER = new SharedServer();
+
+  @Test
+  void aHandlerRejectsReleasesAndKeepsItsEventBeyondTheLease() throws Exception {
+    String url = SERVER.url().toString();
+    List<String> seen = new CopyOnWriteArrayList<>();
+    try (var admin = new OttlaAdmin(url);
+        var api = new Api(SERVER.url());
+        var producer = new OttlaProducer(ProducerConfig.builder(url).build())) {
+      admin.createTopic(null, "worked", Settings.NONE);
+      admin.createQueue(
+          null,
+          "workers",
+          List.of("worked"),
+          Settings.NONE.with("lease_ms", 4000).with("ordered", true));
+      for (int n = 0; n < 3; n++) {
+        producer
+            .send(ProducerRecord.ofJson("worked", "k", "" + n).withDelay(Duration.ofHours(n / 2)))
+            .get();
+      }
+      OttlaWorker worker = OttlaWorker.of(url, "workers").parallel(2);
+
+      worker.run(
+          event -> {
+            seen.add(event.valueText());
+            if (seen.size() <= 2) {
+              throw event.offset() == 0
+                  ? new OttlaWorker.RejectedEvent("never")
+                  : new IOException();
+            }
+            worker.close();
+            seen.addAll(
+                api.post("/queue/workers/take", Api.object().put("wait_ms", 4500))
+                    .expect(200)
+                    .findValuesAsString("value"));
+          });
+
+      assertThat(seen).containsExactly("0", "1", "1");
+      assertThat(admin.describeQueue(null, "workers").json())
+          .contains("\"waiting\":1,\"dead\":1,\"accepted\":1");
+      admin.deleteQueue(null, "workers");
+      assertThatThrownBy(() -> OttlaWorker.of(url, "workers").run(_ -> {}))
+          .isInstanceOf(OttlaException.class)
+          .hasMessageContaining("no queue");
+    }
+  }
+}
