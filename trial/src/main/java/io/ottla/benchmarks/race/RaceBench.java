@@ -40,7 +40,7 @@ public final class RaceBench implements Callable<Integer> {
       description =
           "May be repeated. Default: all, which are produce-100, produce-200, produce-1000,"
               + " produce-json, partitions-30, partitions-300, latency-2000, latency-20000,"
-              + " end-to-end, consume, failover, restart.")
+              + " end-to-end, consume, share, failover, restart.")
   private List<String> scenarios = List.of();
 
   @Option(
@@ -95,6 +95,7 @@ public final class RaceBench implements Callable<Integer> {
         new FixedRate("latency-20000", 20_000),
         new EndToEnd("end-to-end"),
         new Consume("consume", 1_000_000),
+        new ShareRace("share", 1_000_000),
         new OutageRace("failover", false),
         new OutageRace("restart", true));
   }
