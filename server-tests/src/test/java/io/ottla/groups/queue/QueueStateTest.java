@@ -9,6 +9,7 @@ import io.ottla.groups.queue.QueueChange.QueueRules;
 import io.ottla.groups.queue.QueueChange.Verdict;
 import io.ottla.groups.queue.QueueChange.Work;
 import io.ottla.groups.queue.QueueState.QueueCounts;
+import io.ottla.groups.queue.QueueTable.Delay;
 import io.ottla.groups.queue.QueueTable.QueueKey;
 import java.io.File;
 import java.net.URL;
@@ -143,6 +144,28 @@ class QueueStateTest {
     }
 
     assertThat(List.of(counts().accepted(), counts().dead())).containsExactly(199L, 1L);
+  }
+
+  /** The leader sees full memory only between entries, so no entry may take much of it. */
+  @Test
+  void aTakeCopiesOnlyAFewDelaysAndLaterOnesGetPastTheRest() {
+    for (int offset = 0; offset < 10_000; offset++) {
+      table.delay(KEY.topicId(), 0, offset, new Delay(0, 1, 1000L + offset % 2));
+    }
+    table.apply(KEY, new QueueChange.Open(0, false), 0, 10_001);
+    List<Run> given = new ArrayList<>();
+
+    for (int take = 0; take < 100; take++) {
+      long beforeBytes = table.heapBytes();
+      given.addAll(
+          table
+              .apply(KEY, new Work(rules, 1, 1, false, List.of()), 0, 10_001)
+              .orElseThrow()
+              .given());
+      assertThat(table.heapBytes() - beforeBytes).isLessThan(50_000);
+    }
+
+    assertThat(given).extracting(Run::first).containsExactly(10_000L);
   }
 
   /** A day later, gives each run that is due a verdict. The partition has 200 events. */

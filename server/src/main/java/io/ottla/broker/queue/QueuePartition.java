@@ -110,7 +110,6 @@ public record QueuePartition(
   }
 
   Refusal unavailable() {
-
     return Refusal.of(
             RefusalCode.NO_LEADER,
             "partition %d of topic %s cannot serve the queue now: send the request again"

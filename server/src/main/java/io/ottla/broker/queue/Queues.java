@@ -248,7 +248,6 @@ public final class Queues {
   }
 
   private static Refusal tooMany() {
-
     return Refusal.of(
         RefusalCode.TOO_MANY_QUEUES,
         "a cluster may have %d queues, with %d topics each and %d partitions in all"

@@ -43,6 +43,11 @@ public final class QueueState {
   /** From this delivery on, an event comes alone. A poison event then takes no others with it. */
   private static final int ALONE_FROM = 3;
 
+  /**
+   * The most delayed runs that one take copies. The leader sees full memory only between entries.
+   */
+  private static final int MOST_COPIED_RUNS = 256;
+
   private static final int DELAYED_RUNS_PER_ROOM = 10;
   private static final long LONGEST_BACK_OFF_MS = 3_600_000;
 
@@ -237,11 +242,12 @@ public final class QueueState {
         }
       }
       boolean goesOn = given.isEmpty() && !(rules.ordered() && leased.lastDueMs() > nowMs);
+      int mostUnseen = unseen.size() + MOST_COPIED_RUNS;
       while (goesOn && givenEvents < work.maxEvents()) {
         Run run = candidate();
         if (run != null && run.dueMs() <= nowMs) {
           goesOn = give(run, work);
-        } else if (mayAdvance()) {
+        } else if (mayAdvance() && unseen.size() < mostUnseen) {
           advance(Math.min(work.maxEvents() - givenEvents, room()));
         } else {
           goesOn = false;
