@@ -98,7 +98,9 @@ class QueueChaosIT {
     }
     try (LocalNodes nodes = LocalNodes.start(alone, LONG);
         Api api = new Api(nodes.node(1).url())) {
-      api.post("/cluster", Api.object().put("name", "c1").put("kafka_port", 0)).expect(201);
+      // With port 0, each start has another port, and new workers would soon know no broker.
+      int kafkaPort = FreePorts.find(3).getFirst();
+      api.post("/cluster", Api.object().put("name", "c1").put("kafka_port", kafkaPort)).expect(201);
       List<URI> urls = nodes.all().stream().map(ServerProcess::url).toList();
       var ports =
           await()
