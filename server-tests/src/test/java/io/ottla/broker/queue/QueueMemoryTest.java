@@ -28,6 +28,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -46,6 +47,12 @@ class QueueMemoryTest {
       deployment.createCluster("c1", 1);
       deployment.createTopic("t", 1);
       value(publish(use, 0));
+      var alternating =
+          IntStream.range(0, 10)
+              .mapToObj(i -> new Event(0, null, null, List.of(), 1, null, 60_000L << (i % 2)));
+      assertThat(TestDeployment.refusal(publish(use, alternating.toList())).code())
+          .as("one request that would fill the memory")
+          .isEqualTo(RefusalCode.TOO_MANY_DELAYED);
       ServedQueue hoarding = create(use, "hoarding");
       ServedQueue other = create(use, "other");
       int held = 0;
@@ -59,14 +66,18 @@ class QueueMemoryTest {
           .isEqualTo(RefusalCode.TOO_MANY_DELAYED);
       assertThat(take(use, other, 50)).isEqualTo(4);
       value(use.queues(Rights.ALL, Action.OPERATE).delete(hoarding));
-      await().until(() -> other.cluster().queueMemoryUsed() < 0.5);
+      await().until(() -> other.cluster().queueMemoryUsed(0) < 0.5);
       value(publish(use, 60_000));
       assertThat(take(use, other, 50)).isEqualTo(50);
     }
   }
 
   private static Answer<?> publish(UseCases use, long delayMs) {
-    var events = Collections.nCopies(100, new Event(0, null, null, List.of(), 1, null, delayMs));
+    return publish(
+        use, Collections.nCopies(100, new Event(0, null, null, List.of(), 1, null, delayMs)));
+  }
+
+  private static Answer<?> publish(UseCases use, List<Event> events) {
     return use.produceEvents(Rights.ALL)
         .produce(
             new ProduceRequest(

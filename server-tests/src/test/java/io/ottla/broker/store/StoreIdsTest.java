@@ -5,11 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.broker.sequence.IdClaim;
 import io.ottla.broker.sequence.IdClaim.Fingerprint;
 import io.ottla.broker.sequence.IdWindow;
-import io.ottla.broker.sequence.ProducerMemory;
-import io.ottla.disk.ForgetfulDisk;
 import io.ottla.log.batch.Compression;
 import io.ottla.log.batch.RecordBatchBuilder;
-import io.ottla.log.segment.OpenFiles;
 import io.ottla.replication.group.Entry;
 import io.ottla.testkit.Effort;
 import java.io.IOException;
@@ -36,9 +33,9 @@ class StoreIdsTest {
   private static final int MOST_IDS = 200;
 
   private final long seed = Long.getLong("ottla.seed", System.nanoTime());
-  private final Replica steady = new Replica();
-  private final Replica restarting = new Replica();
   private final List<Entry> journal = new ArrayList<>();
+  private final ReplayedStore steady = new ReplayedStore(journal);
+  private final ReplayedStore restarting = new ReplayedStore(journal);
   private long nowMs = 1_800_000_000_000L;
 
   private record First(long offset, long appendTimeMs) {}
@@ -211,46 +208,5 @@ class StoreIdsTest {
     List<Outcome> outcomes = steady.store.apply(entry);
     assertThat(restarting.store.apply(entry)).as("seed %d", seed).isEqualTo(outcomes);
     return outcomes.getFirst();
-  }
-
-  private final class Replica {
-    final ForgetfulDisk disk = new ForgetfulDisk();
-    final ProducerMemory memory = ProducerMemory.unlimited();
-    PartitionStore store;
-    byte[] checkpoint;
-    int checkpointIndex;
-
-    byte[] checkpoint() throws IOException {
-      var capture = store.capture();
-      capture.force();
-      checkpoint = capture.state();
-      checkpointIndex = journal.size();
-      return checkpoint;
-    }
-
-    void cutPower(Random random) throws IOException {
-      disk.powerCut(random);
-      store = null;
-      restart();
-    }
-
-    void restart() throws IOException {
-      if (store != null) {
-        store.close();
-      }
-      store =
-          new PartitionStore(
-              1,
-              disk,
-              PartitionDirectories.open(disk, Path.of("/broker")),
-              new OpenFiles(10),
-              PartitionListener.NONE,
-              memory,
-              OtherReplicas.NONE);
-      store.restore(Optional.ofNullable(checkpoint));
-      for (Entry entry : journal.subList(checkpointIndex, journal.size())) {
-        store.apply(entry);
-      }
-    }
   }
 }

@@ -28,6 +28,7 @@ import io.ottla.broker.upkeep.Upkeep;
 import io.ottla.disk.Descriptors;
 import io.ottla.disk.Disk;
 import io.ottla.groups.decision.GroupRoom;
+import io.ottla.groups.queue.QueueTable;
 import io.ottla.log.segment.OpenFiles;
 import io.ottla.loop.Activity;
 import io.ottla.loop.RecurringTask;
@@ -307,8 +308,9 @@ public final class Cluster implements ServingCluster {
   }
 
   @Override
-  public double queueMemoryUsed() {
-    return producerMemory().usedByQueues();
+  public double queueMemoryUsed(int moreRuns) {
+    long replicas = isSpread() ? 1 : ClusterLayout.replicationFactor(brokers.size());
+    return producerMemory().usedByQueues(replicas * moreRuns * QueueTable.RUN_BYTES);
   }
 
   @Override

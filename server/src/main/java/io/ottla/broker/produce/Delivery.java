@@ -8,7 +8,6 @@ import io.ottla.broker.produce.ProduceEvents.ProduceCounts;
 import io.ottla.broker.sequence.ProducerClaim;
 import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.serve.ServingCluster;
-import io.ottla.broker.store.LedReplica;
 import io.ottla.broker.store.Outcome;
 import io.ottla.broker.store.Outcome.Appended;
 import io.ottla.broker.store.Outcome.Known;
@@ -16,7 +15,6 @@ import io.ottla.broker.store.Outcome.NotAppended;
 import io.ottla.broker.store.Outcome.Reason;
 import io.ottla.broker.store.Outcome.Repeated;
 import io.ottla.broker.store.Outcome.Unknown;
-import io.ottla.groups.queue.QueueTable;
 import io.ottla.metadata.Topic;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -85,13 +83,16 @@ final class Delivery {
    */
   List<@Nullable Outcome> deliver() {
     long startNanos = System.nanoTime();
+    int delayedRuns = 0;
     for (int k = 0; k < pending.length; k++) {
       Optional<String> shortage = dataGroup(k).shortage();
       if (shortage.isPresent()) {
         outcomes[k] = new NotAppended(Reason.DISK_FULL, shortage.get());
         return Arrays.asList(outcomes);
       }
-      if (!hasRoomForDelays(k)) {
+      int more = shares.get(k).delays().size();
+      delayedRuns += more;
+      if (more > 0 && !hasRoomForDelays(k, more, delayedRuns)) {
         outcomes[k] = new NotAppended(Reason.TOO_MANY_DELAYED, "too many events are delayed");
         return Arrays.asList(outcomes);
       }
@@ -116,14 +117,15 @@ final class Delivery {
     return Arrays.asList(outcomes);
   }
 
-  /** Delays may fill half of the memory of queues, since each queue copies those that it meets. */
-  private boolean hasRoomForDelays(int k) {
-    int more = shares.get(k).delays().size();
-    LedReplica led = more == 0 ? null : dataGroup(k).ledHere().orElse(null);
-    return led == null
-        || (cluster.queueMemoryUsed() < 0.5
-            && led.queues().delayedRuns(topic.id(), shares.get(k).partition()) + more
-                <= QueueTable.MOST_DELAYED_RUNS);
+  /** Without a leader, only the memory is checked. It is the bound that protects the process. */
+  private boolean hasRoomForDelays(int k, int ofShare, int ofRequest) {
+    return cluster.hasMemoryForDelays(ofRequest)
+        && dataGroup(k)
+            .ledHere()
+            .map(
+                led ->
+                    led.queues().hasRoomForDelays(topic.id(), shares.get(k).partition(), ofShare))
+            .orElse(true);
   }
 
   private void countAppended() {

@@ -35,7 +35,7 @@ public record ServedQueue(
 
   static ServedQueue of(ServingCluster cluster, Queue queue, Predicate<QueuePartition> filter) {
     QueueSettings settings = queue.settings();
-    int room = cluster.queueMemoryUsed() < 1 ? ROOM : SCARCE_ROOM;
+    int room = cluster.queueMemoryUsed(0) < 1 ? ROOM : SCARCE_ROOM;
     var rules =
         new QueueRules(settings.leaseMs(), settings.maxDeliveries(), settings.ordered(), room);
     List<QueuePartition> partitions = new ArrayList<>();

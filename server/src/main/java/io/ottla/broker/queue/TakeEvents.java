@@ -124,7 +124,6 @@ public final class TakeEvents {
     private @Nullable Reservation choose(List<QueuePartition> acking) {
       if (request.scope() == LeaseScope.REQUEST && acking.stream().noneMatch(this::awaitsAcks)) {
         var _ = queue.whenReady(); // any partition may have the events of an earlier attempt
-
         for (QueuePartition partition : queue.partitions()) {
           if (partition.holds(request.lease())) {
             return new Reservation(partition, 0);

@@ -79,9 +79,13 @@ public final class ProducerMemory {
     return Math.clamp(storeBytes / IdWindow.HEAP_BYTES_PER_ID, 1, MOST_IDS);
   }
 
-  /** Returns the part of their memory that all queues use. They have a third of the whole. */
-  public double usedByQueues() {
-    return 3.0 * shares.stream().mapToLong(one -> one.queueBytes).sum() / limitBytes.getAsLong();
+  /** Returns the part of their memory that all queues would use. They have a third of the whole. */
+  public double usedByQueues(long moreBytes) {
+    long bytes = moreBytes;
+    for (StoreMemory share : shares) {
+      bytes += share.queueBytes;
+    }
+    return 3.0 * bytes / limitBytes.getAsLong();
   }
 
   /** Opens the share of one store, which counts until it is closed. */

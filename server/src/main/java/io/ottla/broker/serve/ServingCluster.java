@@ -117,8 +117,19 @@ public interface ServingCluster {
   /** Returns the number of ids that the partitions of one data group may remember together. */
   int mostIds();
 
-  /** Returns the part of their memory that the queues of this process use; 1 is all of it. */
-  default double queueMemoryUsed() {
+  /**
+   * Returns the part of their memory that the queues of this process would use with so many more
+   * runs in each replica; 1 is all of it.
+   */
+  default double queueMemoryUsed(int moreRuns) {
     return 0;
+  }
+
+  /**
+   * Returns whether more runs of delayed events fit. They may fill half of the memory of queues,
+   * since each queue copies those that it meets.
+   */
+  default boolean hasMemoryForDelays(int runs) {
+    return queueMemoryUsed(runs) < 0.5;
   }
 }

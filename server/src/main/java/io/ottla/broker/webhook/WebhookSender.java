@@ -110,7 +110,7 @@ final class WebhookSender {
         () -> {
           try {
             deliver(partition, run, offset, message);
-          } catch (RuntimeException e) {
+          } catch (RuntimeException | Error e) {
             LOG.error("webhook failed: name={}", partition.queue().name(), e);
           } finally {
             count(message, -1);

@@ -33,6 +33,9 @@ public final class QueueTable {
   /** The most runs of delayed events in a partition. */
   public static final int MOST_DELAYED_RUNS = 100_000;
 
+  /** The heap memory of a run of delayed events. */
+  public static final int RUN_BYTES = RunSet.RUN_BYTES;
+
   /** A delay may be longer by this part of it, so that neighbours share a run. */
   private static final int DELAY_PRECISION = 1000;
 
@@ -123,8 +126,10 @@ public final class QueueTable {
     runs.add(Run.idle(first, baseOffset + delay.end(), 0, dueMs));
   }
 
-  public synchronized int delayedRuns(UUID topicId, int partition) {
-    return delays.getOrDefault(new QueueKey(topicId, partition, 0), NO_DELAYS).size();
+  /** Returns whether a partition may have so many more runs of delayed events. */
+  public synchronized boolean hasRoomForDelays(UUID topicId, int partition, int runs) {
+    RunSet present = delays.getOrDefault(new QueueKey(topicId, partition, 0), NO_DELAYS);
+    return present.size() + runs <= MOST_DELAYED_RUNS;
   }
 
   /** Forgets the events that a partition has no more. */

@@ -22,7 +22,7 @@ final class RunSet {
               : Long.compare(a.dueMs(), b.dueMs());
 
   /** The heap memory of a run with its nodes in both trees. */
-  private static final int RUN_BYTES = 170;
+  static final int RUN_BYTES = 170;
 
   private final TreeMap<Long, Run> byOffset = new TreeMap<>();
   private final TreeSet<Run> byDue = new TreeSet<>(BY_DUE);
