@@ -19,6 +19,7 @@
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-client</artifactId></dependency>
     <!-- These programs start it as a process of its own. Of its classes they use only those for certificates and files. -->
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-server</artifactId></dependency>
+    <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId></dependency>

@@ -49,8 +49,8 @@ export async function freePort() {
 }
 
 /** Starts a server with an empty data directory. `token` is for the test's own requests, which use no client library. */
-export async function startOttla(t, options = [], token) {
-  const port = await freePort();
+export async function startOttla(t, options = [], token, port) {
+  port ??= await freePort();
   const command = ['ottla', 'serve', '--port', port, '--kafka-port', 'off', '--data-dir', mkdtempSync('data-'), ...options];
   const server = {
     url: `http://127.0.0.1:${port}`,
@@ -78,7 +78,16 @@ export async function startOttla(t, options = [], token) {
   return server;
 }
 
-/** Starts a proxy for the URL `target`. `rewrite` may change the body of each request. */
+/** Starts `count` nodes of one deployment. */
+export async function startNodes(t, count, options) {
+  const ports = new Set();
+  while (ports.size < 2 * count) ports.add(await freePort());
+  const peers = [...ports].slice(count).map((port) => `127.0.0.1:${port}`);
+  const joining = (peer) => (count > 1 ? ['--peer', peer, '--join', peers.join(',')] : []);
+  return Promise.all(peers.map((peer, i) => startOttla(t, [...options, ...joining(peer)], undefined, [...ports][i])));
+}
+
+/** Starts a proxy for the URL `target`, or for a random one of several. `rewrite` may change the body of each request. */
 export async function startProxy(t, target, rewrite = (body) => body) {
   const traps = new Set();
   const requests = [];
@@ -87,7 +96,8 @@ export async function startProxy(t, target, rewrite = (body) => body) {
     const text = `${request.method} ${request.url} ${body}`;
     requests.push(text);
     const headers = { ...request.headers, 'content-length': Buffer.byteLength(body) };
-    const outgoing = http.request(target + request.url, { method: request.method, headers, agent: false }).end(body);
+    const targets = [target].flat();
+    const outgoing = http.request(targets[randomInt(targets.length)] + request.url, { method: request.method, headers, agent: false }).end(body);
     response.on('close', () => outgoing.destroy());
     const answer = await new Promise((resolve, reject) => outgoing.on('response', resolve).on('error', reject));
     const trap = answer.statusCode < 300 && [...traps].find(({ pattern }) => pattern.test(text));

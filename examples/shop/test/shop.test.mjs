@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { openPage, serve, start, startOttla, startProxy, until } from './harness.mjs';
+import { openPage, serve, start, startNodes, startProxy, until } from './harness.mjs';
 
 const TOPICS = ['orders', 'invoices', 'shipments'];
 const timeout = 600_000;
@@ -24,9 +24,10 @@ test('without ids, the same check finds doubled orders', { timeout }, async (t) 
 /** Runs the shop through its crashes. Returns the lost and the extra orders of each topic, and of each list on the page. */
 async function runShop(t, rewrite) {
   const site = await serve(t, (_, response) => response.setHeader('Content-Type', 'text/html').end(readFileSync('index.html')));
-  const server = await startOttla(t, ['--allowed-origins', site]);
+  const nodes = await startNodes(t, Number(process.env.NODES ?? 1), ['--allowed-origins', site]);
+  const [server] = nodes;
   for (const name of TOPICS) await server.ask('/topic', { name });
-  const proxy = await startProxy(t, server.url, rewrite);
+  const proxy = await startProxy(t, nodes.map((node) => node.url), rewrite);
   const page = await openPage(t);
   await page.goto(`${site}/?ottla=${proxy.url}`);
 

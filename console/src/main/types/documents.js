@@ -19,8 +19,14 @@ var ClusterDocument;
 /** @typedef {{log_directory: string, name: (string|undefined), state: string, reason: (string|undefined)}} */
 var LostCluster;
 
-/** @typedef {{id: number, url: string, state: string, leading: boolean, asked: boolean}} */
+/**
+ * @typedef {{id: number, url: string, state: string, leading: boolean, asked: boolean, voter: boolean, draining: boolean, zone: string,
+ *   brokers: !Array<{size_bytes: number}>}}
+ */
 var NodeDocument;
+
+/** @typedef {{cluster: string, broker: number, from: number, to: number, percent: number}} */
+var MoveDocument;
 
 /** @typedef {{broker: number, directory: string, start_offset: number, end_offset: number, size_bytes: number}} */
 var Replica;
@@ -145,6 +151,7 @@ var ProblemDocument;
  * The answers that are lists, and those of several routes in one.
  *
  * @typedef {{clusters: !Array<!ClusterDocument>, not_served: (!Array<!LostCluster>|undefined), nodes: !Array<!NodeDocument>,
+ *   moves: !Array<!MoveDocument>,
  *   topics: !Array<!TopicSummary>, groups: !Array<!GroupSummary>, tokens: !Array<!TokenDocument>,
  *   consumers: !Array<!ConsumerSummary>, producers: !Array<!ProducerDocument>, entries: !Array<!AuditEntry>, name: ?string,
  *   authentication: string, rights: !Array<string>, token: string, warnings: (!Array<string>|undefined)}}

@@ -19,8 +19,9 @@ final class Programs {
       --limits-proxies= --limits-reader-timeout= --limits-request-body= --limits-request-timeout= \
       --limits-streams-per-address= --limits-streams= --limits-topic-partitions= \
       --log-access=off,log --log-audit=off,log --log-format=text,json --log-level=off,error,warn,info,debug,trace --log-levels= --memory= \
+      --node-lost-after= \
       --oidc-audience= --oidc-claim= --oidc-issuer= --oidc-keys= --oidc-rights= --peer-tls= --peer= --port= --tls-cert= \
-      --tls-client-ca= --tls-client-rights= --tls-key= --tokens= --webhook-hosts=
+      --tls-client-ca= --tls-client-rights= --tls-key= --tokens= --webhook-hosts= --zone=
       """;
 
   /**
@@ -41,8 +42,9 @@ final class Programs {
           bench idle --brokers= --partitions= --subscribers= --url=
           bench producers --brokers= --partitions= --producers= --requests=
           bench restart --brokers= --gigabytes= --partitions= --rest= --restarts= --segment-bytes=
+          bench nodes --cpu= --nodes= --rate= --seconds=
           torture --brokers= --damages= --dir= --events= --faults=kill,damage,clock,full,heap,pause,clients,requests,idle,nodes --keep \
-          --kills= --minutes= --requests= --seed=
+          --kills= --minutes= --nodes= --requests= --seed=
           """;
 
   private Programs() {}

@@ -35,7 +35,7 @@ export function Overview() {
     View,
     { title: 'Overview', actions: create('topic', 'main') },
     h('div', { class: 'verdicts' }, h(Alerts), h(GroupVerdicts, { groups: groups.value ?? [] })),
-    h(Loaded, { live }, ({ clusters, not_served: notServed = [], nodes }) => [
+    h(Loaded, { live }, ({ clusters, not_served: notServed = [], nodes, moves }) => [
       notServed.map((lost) => h(Notice, { kind: 'error', key: lost.log_directory }, `The cluster ${lost.name ?? `in ${lost.log_directory}`} is not served (${lost.state}). ${lost.reason ?? ''}`)),
       clusters.map((cluster) => h(Durability, { key: cluster.name, cluster })),
       clusters.length > 0 && h(Loaded, { live: topics }, (all) => h(Activity, { clusters, topics: all, groups })),
@@ -45,7 +45,7 @@ export function Overview() {
         clusters.length === 0 && h('p', { class: 'empty' }, 'There is no cluster yet. Create a topic, and Ottla creates the cluster “main” with it.'),
         h('div', { class: 'cards' }, clusters.map((cluster) => h(ClusterCard, { key: cluster.cluster_id, cluster }))),
       ),
-      nodes.length > 1 && h(Nodes, { nodes }),
+      nodes.length > 1 && h(Nodes, { nodes, moves }),
       h(Disks, { clusters: clusters.map((cluster) => cluster.name) }),
     ]),
     dialog === 'topic' && h(CreateTopic, { cluster: '', onClose: () => setDialog('') }),
@@ -107,7 +107,14 @@ function ClusterCard({ cluster }) {
   );
 }
 
-function Nodes({ nodes }) {
+/** Says what a node holds. */
+function holdingsOf({ brokers, draining, voter, zone }) {
+  const size = bytes(brokers.reduce((sum, broker) => sum + broker.size_bytes, 0));
+  const drain = brokers.length > 0 || voter ? 'draining' : 'drained, may be removed';
+  return [`${counted(brokers.length, 'broker')}, ${size}`, zone && `zone ${zone}`, draining && drain].filter(Boolean).join(' · ');
+}
+
+function Nodes({ nodes, moves }) {
   return h(
     Section,
     { title: 'Nodes' },
@@ -115,7 +122,10 @@ function Nodes({ nodes }) {
       'ul',
       { class: 'plain' },
       nodes.map((node) =>
-        h('li', { key: node.id }, h(Badge, { tone: node.state === 'up' ? 'good' : 'error', text: `Node ${node.id}` }), ` ${node.url} `, node.state === 'up' ? 'is up' : 'does not answer', node.leading ? ' and leads' : '', node.asked ? ' (this page came from it)' : ''),
+        h('li', { key: node.id }, h(Badge, { tone: node.state === 'up' ? 'good' : 'error', text: `Node ${node.id}` }), ` ${node.url} `, node.state === 'up' ? 'is up' : 'does not answer', node.leading ? ' and leads' : '', node.asked ? ' (this page came from it)' : '', ' · ', holdingsOf(node)),
+      ),
+      moves.map(({ cluster, broker, from, to, percent }) =>
+        h('li', { key: `${cluster}/${broker}` }, h('label', null, `Broker ${broker} of ${cluster} moves from node ${from} to node ${to} `, h('progress', { max: 100, value: percent }), ` ${percent} %`)),
       ),
     ),
   );

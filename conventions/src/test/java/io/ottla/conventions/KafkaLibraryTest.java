@@ -19,8 +19,12 @@ class KafkaLibraryTest {
               + " )?org\\.apache\\.kafka\\.(?!common\\.(?:message|protocol|requests|Uuid|TopicIdPartition)\\b)",
           Pattern.MULTILINE);
 
-  /** The classes that know more of the library. The last one is for the training run only. */
-  private static final List<String> KNOW_MORE = List.of("Records.java", "KafkaLoad.java");
+  /**
+   * The classes that know more of the library. The last two use its producer, for a training run
+   * and a benchmark.
+   */
+  private static final List<String> KNOW_MORE =
+      List.of("Records.java", "KafkaLoad.java", "SpreadLoad.java");
 
   private final SourceTree tree = SourceTree.read();
 

@@ -134,7 +134,7 @@ class RoomsTest {
     "io.prometheus, http",
     "net.jpountz, log",
     "net.logstash, server",
-    "org.apache.kafka, kafka",
+    "org.apache.kafka, kafka benchmarks",
     "org.apache.ratis, replication",
     "org.pcollections, metadata",
     "org.slf4j, loop access peer log replication catalog broker http kafka server",

@@ -23,6 +23,7 @@ final class Fixtures {
         168,
         new UUID(number, 1),
         brokers,
-        100);
+        100,
+        false);
   }
 }

@@ -124,6 +124,7 @@ class MetadataCommandTest {
                     1,
                     good.offsetsTopicId(),
                     List.of(good.brokers().get(1)),
-                    0));
+                    0,
+                    false));
   }
 }

@@ -221,7 +221,7 @@ public final class UseCases implements AutoCloseable {
   }
 
   public DescribeHistory describeHistory(Rights caller) {
-    return new DescribeHistory(seen(caller, DESCRIBE), coordinators, activity.lastHour());
+    return new DescribeHistory(seen(caller, DESCRIBE), activity.lastHour());
   }
 
   public DescribeProducers describeProducers(Rights caller) {

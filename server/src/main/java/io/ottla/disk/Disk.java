@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
@@ -129,6 +130,11 @@ public interface Disk {
    * measure them.
    */
   default Optional<Histogram> forceTimes() {
+    return Optional.empty();
+  }
+
+  /** Returns when a file was last written; empty if this disk does not know. */
+  default Optional<Instant> modified(Path path) throws IOException {
     return Optional.empty();
   }
 }

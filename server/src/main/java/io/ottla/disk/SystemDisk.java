@@ -17,6 +17,7 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -225,5 +226,10 @@ public final class SystemDisk implements Disk {
     public void close() throws IOException {
       channel.close();
     }
+  }
+
+  @Override
+  public Optional<Instant> modified(Path path) throws IOException {
+    return Optional.of(Files.getLastModifiedTime(path).toInstant());
   }
 }

@@ -1,5 +1,8 @@
 package io.ottla.metadata;
 
+import com.fasterxml.jackson.annotation.JacksonInject;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.OptBoolean;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -15,6 +18,7 @@ import java.util.UUID;
  *     = for ever
  * @param offsetsTopicId the topic id of {@link Names#CONSUMER_OFFSETS}
  * @param brokers all brokers: broker k is element k - 1; there is one data group for each
+ * @param inCells whether there are more than three brokers, and they form cells and not a ring
  */
 public record ClusterIdentity(
     UUID clusterId,
@@ -25,9 +29,15 @@ public record ClusterIdentity(
     double retentionHours,
     UUID offsetsTopicId,
     List<BrokerIdentity> brokers,
-    long createdAtMs) {
+    long createdAtMs,
+    @JacksonInject(value = "false", useInput = OptBoolean.TRUE)
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+        boolean inCells) {
   /** The most brokers a cluster may have. */
-  public static final int MAX_BROKERS = 9;
+  public static final int MAX_BROKERS = 99;
+
+  /** The most brokers of a cluster in one process. */
+  public static final int MAX_RING_BROKERS = 9;
 
   /** The highest cluster number. It keeps ids below 2^53, which every JSON reader reads exactly. */
   public static final int MAX_NUMBER = (1 << 21) - 1;
@@ -40,7 +50,8 @@ public record ClusterIdentity(
     Arguments.check("default partitions", defaultPartitions, 1, Topic.MAX_PARTITIONS);
     Arguments.checkRetentionHours(retentionHours);
     brokers = List.copyOf(brokers);
-    Arguments.check("number of brokers", brokers.size(), 1, MAX_BROKERS);
+    Arguments.check(
+        "number of brokers", brokers.size(), 1, inCells ? MAX_BROKERS : MAX_RING_BROKERS);
     if (!Names.isClusterName(name)) {
       throw new IllegalArgumentException("not a cluster name: " + name);
     }
@@ -62,7 +73,8 @@ public record ClusterIdentity(
         retentionHours,
         offsetsTopicId,
         brokers,
-        createdAtMs);
+        createdAtMs,
+        inCells);
   }
 
   /** Returns the number of data groups: one for each broker. */

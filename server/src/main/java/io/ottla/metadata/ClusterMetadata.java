@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.BiConsumer;
 
 /**
  * One replica of a cluster's desired state, which the metadata group replicates. It has no files of
@@ -36,6 +37,7 @@ import java.util.UUID;
  */
 public final class ClusterMetadata implements ReplicatedState {
   private final java.util.function.Consumer<ClusterView> onChange;
+  private final BiConsumer<ClusterView, Entry> onEntry;
   private volatile ClusterView view = ClusterView.empty();
 
   /**
@@ -46,6 +48,15 @@ public final class ClusterMetadata implements ReplicatedState {
    *     block or throw. An entry that changed nothing still moves {@link ClusterView#appliedIndex}
    */
   public ClusterMetadata(java.util.function.Consumer<ClusterView> onChange) {
+    this(onChange, (_, _) -> {});
+  }
+
+  /**
+   * @param onEntry told of each entry, with the view to which it is applied; must not block
+   */
+  public ClusterMetadata(
+      java.util.function.Consumer<ClusterView> onChange, BiConsumer<ClusterView, Entry> onEntry) {
+    this.onEntry = onEntry;
     this.onChange = Objects.requireNonNull(onChange, "onChange");
   }
 
@@ -71,8 +82,16 @@ public final class ClusterMetadata implements ReplicatedState {
     }
     MetadataCommand command = MetadataCodec.decodeCommand(entry.payload());
     Transition step = apply(before, command, entry.appendTimeMs());
+    onEntry.accept(before, entry);
     publish(step.view.at(entry.index()));
     return step.result;
+  }
+
+  /** Returns the view after the next entry, for a node without a replica. */
+  public static ClusterView after(ClusterView view, Entry next) throws IOException {
+    return apply(view, MetadataCodec.decodeCommand(next.payload()), next.appendTimeMs())
+        .view
+        .at(next.index());
   }
 
   private void publish(ClusterView newView) {

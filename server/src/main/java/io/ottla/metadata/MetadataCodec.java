@@ -46,7 +46,8 @@ public final class MetadataCodec {
   private static final JsonMapper JSON =
       JsonMapper.builder()
           .addMixIn(Compression.class, CompressionText.class)
-          .injectableValues(new InjectableValues.Std().addValue("none", List.of()))
+          .injectableValues(
+              new InjectableValues.Std().addValue("none", List.of()).addValue("false", false))
           .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
           .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
           .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
@@ -63,6 +64,14 @@ public final class MetadataCodec {
   /** Returns the command's bytes, which are a payload for the metadata group. */
   public static ByteBuffer encode(MetadataCommand command) {
     return ByteBuffer.wrap(write(MetadataCommand.class, command));
+  }
+
+  public static byte[] encodeView(ClusterView view) {
+    return encodeState(view.toState());
+  }
+
+  public static ClusterView decodeView(byte[] bytes) throws IOException {
+    return ClusterView.of(decodeState(bytes));
   }
 
   static MetadataCommand decodeCommand(ByteBuffer bytes) throws IOException {

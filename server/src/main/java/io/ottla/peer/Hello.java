@@ -26,8 +26,8 @@ record Hello(int oldest, int newest, String service) {
   /** The longest body. Nothing longer is read from somebody who has not said hello. */
   static final int LIMIT_BYTES = 512;
 
-  static final int OLDEST = 1;
-  static final int NEWEST = 1;
+  static final int OLDEST = 2;
+  static final int NEWEST = 2;
 
   private static final int MAGIC = 0x4f545052;
   private static final int FIXED_BYTES = 8;

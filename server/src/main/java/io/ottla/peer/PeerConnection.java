@@ -137,6 +137,25 @@ public final class PeerConnection implements AutoCloseable {
     return socket;
   }
 
+  /**
+   * Returns whether the other node still has the connection. Call it only between calls; it takes a
+   * millisecond.
+   */
+  public boolean isAlive() {
+    try {
+      socket.setSoTimeout(1);
+      try {
+        var _ = in.read();
+        return false;
+      } catch (SocketTimeoutException e) {
+        socket.setSoTimeout(0);
+        return true;
+      }
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
   public boolean isOpen() {
     return !plain.isClosed();
   }

@@ -62,7 +62,10 @@ final class Joining {
                           : SharedTokens.first(tokens.get().file(), new SystemDisk()),
                   new SystemDisk(),
                   Clock.systemUTC(),
-                  ReplicationSettings.production()),
+                  ReplicationSettings.production(),
+                  new NodeConfig.NodePolicy(
+                      configuration.find(Settings.ZONE).orElse(""),
+                      configuration.get(Settings.NODE_LOST_AFTER))),
               stopping,
               http::waitsFor));
     } catch (InterruptedException e) {

@@ -3,6 +3,7 @@ package io.ottla.server;
 import io.ottla.access.token.Agreement;
 import io.ottla.access.token.TokenFile;
 import io.ottla.access.token.TokenRefusedException;
+import io.ottla.broker.serve.OtherNodes.NodeOrder;
 import io.ottla.disk.Disk;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -88,6 +89,18 @@ final class SharedTokens implements Agreement, AutoCloseable {
     var _ =
         thread.scheduleWithFixedDelay(
             this::stepQuietly, everyMillis, everyMillis, TimeUnit.MILLISECONDS);
+  }
+
+  /** Has a node take the agreed tokens at once, so that a new token works on any node. */
+  record TakeTokens() implements NodeOrder {}
+
+  /** Takes a step soon, and waits for it. */
+  void stepNow() throws IOException, InterruptedException {
+    try {
+      thread.submit(this::stepQuietly).get();
+    } catch (ExecutionException | CancellationException | RejectedExecutionException e) {
+      throw new IOException(STOPPING, e);
+    }
   }
 
   private void stepQuietly() {

@@ -6,9 +6,11 @@ import io.ottla.access.token.Tokens;
 import io.ottla.broker.UseCases;
 import io.ottla.broker.host.BrokerSettings;
 import io.ottla.broker.host.Deployment;
+import io.ottla.broker.layout.ClusterLayout;
 import io.ottla.broker.memory.MemoryBudget;
 import io.ottla.broker.node.Nodes;
 import io.ottla.broker.port.ServerAddress;
+import io.ottla.broker.serve.OtherNodes.Obeyed;
 import io.ottla.broker.space.DiskReserve;
 import io.ottla.broker.webhook.TargetConnection;
 import io.ottla.broker.webhook.TargetRules;
@@ -82,7 +84,8 @@ final class Wiring {
       memoryWarning(Runtime.getRuntime().maxMemory(), system.getTotalMemorySize())
           .ifPresent(warning -> LOG.warn("{}", warning));
     }
-    int nodes = configuration.find(Settings.PEER).isPresent() ? Settings.MOST_NODES : 1;
+    // A node keeps descriptors for the requests that it passes on, and for those of others.
+    int nodes = configuration.find(Settings.PEER).isPresent() ? ClusterLayout.CELL_BROKERS : 1;
     DescriptorShares shares =
         DescriptorShares.of(
             Descriptors.limit(), connectionsOfAll(configuration, nodes, memory), memory.brokers());
@@ -273,7 +276,17 @@ final class Wiring {
                 public void share(String before, String after)
                     throws IOException, InterruptedException {
                   nodes.shareTokens(before, after);
+                  nodes.others().askAll(new SharedTokens.TakeTokens());
                 }
+              });
+      nodes
+          .others()
+          .answer(
+              SharedTokens.TakeTokens.class,
+              _ -> {
+                var _ = nodes.provesView();
+                sharing.stepNow();
+                return new Obeyed();
               });
       tokens.get().changeBy(sharing);
       sharing.start();

@@ -2,19 +2,26 @@ package io.ottla.testkit;
 
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
  * The packaged server as a process, with the cluster {@code c1} of three brokers for Kafka's
- * clients. All ports stay the same when the process is started again. One owner at a time.
+ * clients. All ports stay the same when the process is started again. With {@code -Dottla.nodes=6},
+ * it is six processes with a broker each, of which the first is asked and killed. One owner at a
+ * time.
  */
 public final class KafkaCluster implements AutoCloseable {
+  private static final int NODES = Integer.getInteger("ottla.nodes", 1);
+
   /** The number of brokers. */
-  public static final int BROKERS = 3;
+  public static final int BROKERS = Math.max(3, NODES);
 
   private static final String NAME = "c1";
   private static final Duration START_LIMIT = Duration.ofMinutes(3);
@@ -24,6 +31,7 @@ public final class KafkaCluster implements AutoCloseable {
   private final int firstPort;
   private final Api api;
   private ServerProcess process;
+  private Optional<LocalNodes> nodes = Optional.empty();
 
   private KafkaCluster(
       ServerProcess.Command command, ServerProcess process, String host, int firstPort) {
@@ -47,24 +55,8 @@ public final class KafkaCluster implements AutoCloseable {
    */
   public static KafkaCluster start(Path directory, String host)
       throws IOException, InterruptedException {
-    int port = FreePorts.find(1 + BROKERS).getFirst();
-    PackagedServer packaged = PackagedServer.find(Path.of(".."));
-    ServerProcess.Command command =
-        new ServerProcess.Command(
-            packaged.classPath(),
-            packaged.jvmOptions(),
-            List.of(
-                "--port",
-                Integer.toString(port),
-                "--data-dir",
-                directory.resolve("data").toString(),
-                "--kafka-advertised",
-                host),
-            directory,
-            directory.resolve("server.log"));
-    ServerProcess process = ServerProcess.start(command, START_LIMIT);
-    process.killAtExit();
-    KafkaCluster cluster = new KafkaCluster(command, process, host, port + 1);
+
+    KafkaCluster cluster = NODES == 1 ? alone(directory, host) : onNodes(directory, host);
     try {
       var wanted = Api.object().put("name", NAME).put("num_brokers", BROKERS);
       cluster.api.post("/cluster", wanted.put("kafka_port", cluster.firstPort)).expect(201);
@@ -73,6 +65,44 @@ public final class KafkaCluster implements AutoCloseable {
       throw e;
     }
     return cluster;
+  }
+
+  private static KafkaCluster alone(Path directory, String host)
+      throws IOException, InterruptedException {
+    int port = FreePorts.find(1 + BROKERS).getFirst();
+    ServerProcess.Command command = command(directory, host).onPort(port);
+    ServerProcess process = ServerProcess.start(command, START_LIMIT);
+    process.killAtExit();
+    return new KafkaCluster(command, process, host, port + 1);
+  }
+
+  private static KafkaCluster onNodes(Path directory, String host)
+      throws IOException, InterruptedException {
+    List<ServerProcess.Command> commands = new ArrayList<>();
+    for (int id = 1; id <= NODES; id++) {
+      commands.add(command(Files.createDirectory(directory.resolve("node-" + id)), host));
+    }
+    LocalNodes all = LocalNodes.start(commands, START_LIMIT);
+    KafkaCluster cluster =
+        new KafkaCluster(all.command(1), all.node(1), host, FreePorts.find(NODES).getFirst());
+    cluster.nodes = Optional.of(all);
+    return cluster;
+  }
+
+  private static ServerProcess.Command command(Path directory, String host) {
+    PackagedServer packaged = PackagedServer.find(Path.of(".."));
+    return new ServerProcess.Command(
+        packaged.classPath(),
+        packaged.jvmOptions(),
+        List.of(
+            "--port",
+            "0",
+            "--data-dir",
+            directory.resolve("data").toString(),
+            "--kafka-advertised",
+            host),
+        directory,
+        directory.resolve("server.log"));
   }
 
   /** The server's HTTP interface. */
@@ -88,6 +118,11 @@ public final class KafkaCluster implements AutoCloseable {
   /** The port of the first broker; those of the others follow. */
   public int firstPort() {
     return firstPort;
+  }
+
+  /** Returns the data directory of a broker's process, given the directory of {@link #start}. */
+  public static Path dataOf(Path directory, int broker) {
+    return (NODES == 1 ? directory : directory.resolve("node-" + broker)).resolve("data");
   }
 
   /** The addresses that Kafka's clients are given. */
@@ -138,5 +173,6 @@ public final class KafkaCluster implements AutoCloseable {
   public void close() {
     api.close();
     process.close();
+    nodes.ifPresent(LocalNodes::close);
   }
 }

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -12,7 +13,7 @@ import java.util.concurrent.Future;
 /** The nodes of one deployment, each a process on this machine. One owner at a time. */
 public final class LocalNodes implements AutoCloseable {
   private final List<ServerProcess.Command> commands;
-  private final List<ServerProcess> processes = new ArrayList<>();
+  private final List<ServerProcess> processes = new CopyOnWriteArrayList<>();
   private final Duration startLimit;
 
   private LocalNodes(List<ServerProcess.Command> commands, Duration startLimit) {
@@ -54,6 +55,17 @@ public final class LocalNodes implements AutoCloseable {
       throw new IOException(e.getCause().getMessage(), e.getCause());
     }
     return nodes;
+  }
+
+  /** Starts one more node, and waits until it is taken in and ready. */
+  public void add(ServerProcess.Command alone) throws IOException, InterruptedException {
+    List<Integer> ports = FreePorts.find(2);
+    String join = command(1).arguments().getLast();
+    commands.add(
+        alone
+            .onPort(ports.getFirst())
+            .with("--peer", "127.0.0.1:" + ports.getLast(), "--join", join));
+    processes.add(launch(commands.getLast()));
   }
 
   private ServerProcess launch(ServerProcess.Command command)

@@ -53,6 +53,8 @@ class NodesIT {
     console.api().post("/cluster", Api.object().put("name", "c1")).expect(201);
     Locator listed = console.page().locator("ul.plain li");
     assertThat(listed).hasCount(3);
+    assertThat(listed.first())
+        .containsText("1 broker", new ContainsTextOptions().setTimeout(30_000));
 
     nodes.node(3).kill();
 

@@ -82,7 +82,9 @@ class KcatIT {
     int leader = partition.required("leader").asInt();
     for (JsonNode replica : partition.required("replica_details")) {
       if (replica.required("broker").asInt() == leader) {
-        Path of = directory.resolve("data").resolve(replica.required("directory").asString());
+        Path of =
+            KafkaCluster.dataOf(directory, leader)
+                .resolve(replica.required("directory").asString());
         return of.resolve("00000000000000000000.log");
       }
     }
@@ -100,7 +102,8 @@ class KcatIT {
     String metadata = kcat.run("-b", cluster.bootstrapServers(), "-L", "-t", "shown");
     String byTime = kcat.run("-b", cluster.bootstrapServers(), "-Q", "-t", "shown:1:1003");
 
-    assertThat(metadata).contains(" 3 brokers:", "topic \"shown\" with 3 partitions:");
+    assertThat(metadata)
+        .contains(" " + KafkaCluster.BROKERS + " brokers:", "topic \"shown\" with 3 partitions:");
     assertThat(byTime.strip()).isEqualTo("shown [1] offset 3");
     for (String from : List.of("3", "-2", "s@1003")) {
       String read =

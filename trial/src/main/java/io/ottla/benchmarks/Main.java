@@ -6,6 +6,7 @@ import io.ottla.benchmarks.load.LoadLoop;
 import io.ottla.benchmarks.load.LoadResult;
 import io.ottla.benchmarks.load.RequestRing;
 import io.ottla.benchmarks.load.Scenario;
+import io.ottla.benchmarks.nodes.NodesBench;
 import io.ottla.benchmarks.race.RaceBench;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -35,6 +36,7 @@ import picocli.CommandLine.ScopeType;
       IdleBench.class,
       ProducersBench.class,
       RestartBench.class,
+      NodesBench.class,
       RaceBench.class
     },
     description =

@@ -1,6 +1,5 @@
 package io.ottla.demo;
 
-import io.ottla.testkit.Api;
 import io.ottla.testkit.LocalNodes;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
@@ -9,7 +8,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import tools.jackson.databind.JsonNode;
 
 /**
  * The nodes that the demo starts for itself. Crashing a broker kills its node. One owner at a time.
@@ -42,21 +40,11 @@ final class DemoNodes implements Outage {
     return nodes.command(node).workingDirectory().resolve("data");
   }
 
-  /** Returns the URL of a node that does not lead. It goes on when the leading one crashes. */
-  URI follower() throws IOException, InterruptedException {
-    try (Api api = new Api(nodes.node(1).url(), STOP_LIMIT)) {
-      for (JsonNode node : api.get("/node").expect(200).required("nodes")) {
-        if (!node.required("leading").asBoolean()) {
-          return URI.create(node.required("url").asString());
-        }
-      }
-    }
-    throw new IOException("each node says that it leads");
-  }
-
-  @Override
-  public int leaders() {
-    return 1;
+  /**
+   * Returns the URL of the last node. All lead as many partitions, so the tour crashes the first.
+   */
+  URI survivor() {
+    return nodes.all().getLast().url();
   }
 
   @Override

@@ -90,9 +90,9 @@ public final class Main implements Callable<Integer> {
                     started.processes().get(node - 1).url(),
                     started.dataDirectory(node).getParent()));
       }
-      URI follower = started.follower();
-      report.line("asked      %s, which does not lead".formatted(follower));
-      try (Api api = new Api(follower, ANSWER_LIMIT)) {
+      URI survivor = started.survivor();
+      report.line("asked      %s".formatted(survivor));
+      try (Api api = new Api(survivor, ANSWER_LIMIT)) {
         return tour(
             report,
             new Target(api, "demo", "earthquakes"),
@@ -114,8 +114,8 @@ public final class Main implements Callable<Integer> {
       throws IOException, InterruptedException {
     try (Api api = new Api(url, ANSWER_LIMIT)) {
       Target target = new Target(api, cluster, "earthquakes");
-      boolean isSpread = api.get("/node").expect(200).required("nodes").size() > 1;
-      Outage outage = new Outage.OfBroker(target, isSpread ? 1 : 3);
+
+      Outage outage = new Outage.OfBroker(target);
       return tour(report, target, outage, earthquakes, replicas);
     }
   }

@@ -6,8 +6,6 @@ import tools.jackson.databind.JsonNode;
 
 /** What breaks in the tour, and is mended later. One owner at a time. */
 interface Outage {
-  /** Returns how many brokers lead partitions while nothing is broken. */
-  int leaders();
 
   /** Returns what breaks, as the subject of a sentence. */
   String name(int broker);
@@ -19,7 +17,7 @@ interface Outage {
   void heal() throws IOException, InterruptedException;
 
   /** The crash of a single broker, which the server itself simulates. */
-  record OfBroker(Target target, int leaders) implements Outage {
+  record OfBroker(Target target) implements Outage {
     @Override
     public String name(int broker) {
       return "Broker " + broker;

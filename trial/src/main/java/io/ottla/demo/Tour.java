@@ -64,7 +64,7 @@ final class Tour {
             .post("/cluster", Api.object().put("name", target.cluster()).put("num_brokers", 3))
             .expect(201);
     target.createTopic(PARTITIONS);
-    double seconds = await(() -> TopicState.read(target).ledByBroker().size() == outage.leaders());
+    double seconds = await(() -> TopicState.read(target).ledByBroker().size() == 3);
     ClusterTree.print(target, report);
     TopicState topic = TopicState.read(target);
     report.check(
@@ -77,11 +77,8 @@ final class Tour {
         "six partitions with three replicas each",
         topic);
     report.check(
-        topic.ledByBroker().size() == outage.leaders(),
-        (outage.leaders() == 1
-                ? "the broker of the leading node leads all of them, after %.1f s"
-                : "every broker leads some of them, after %.1f s")
-            .formatted(seconds),
+        topic.ledByBroker().size() == 3,
+        "every broker leads some of them, after %.1f s".formatted(seconds),
         topic.ledByBroker());
   }
 
@@ -254,7 +251,7 @@ final class Tour {
         "every replica has caught up, and as many brokers lead as before",
         () -> {
           TopicState topic = TopicState.read(target);
-          return topic.ledByBroker().size() == outage.leaders()
+          return topic.ledByBroker().size() == 3
               && topic.partitions().stream().allMatch(TopicState.Partition::replicasAgree);
         });
     ClusterTree.print(target, report);

@@ -7,6 +7,7 @@ import io.ottla.torture.history.ReplicaFiles;
 import io.ottla.torture.load.Workload;
 import io.ottla.torture.nodes.AttackedNode;
 import io.ottla.torture.nodes.Machine;
+import io.ottla.torture.nodes.NodeFaults;
 import io.ottla.torture.nodes.Probes;
 import io.ottla.torture.run.AttackedServer;
 import io.ottla.torture.run.Insistence;
@@ -90,15 +91,19 @@ final class LoadedNodes implements AutoCloseable {
     }
     List<URI> urls = nodes.stream().map(AttackedNode::url).toList();
     workload.site().serveAll(urls);
-    workload.create(nodes.size(), Api.object().put("segment_bytes", 1 << 20));
+    workload.create(brokers(), Api.object().put("segment_bytes", 1 << 20));
     Insistence.post(
             workload.site().api(),
             "/topic",
-            Api.object().put("name", Probes.TOPIC).put("partitions", 3))
+            Api.object().put("name", Probes.TOPIC).put("partitions", brokers()))
         .expect(201);
     workload.site().rest(rest);
     workload.start();
     probes = new Probes(urls, run.findings());
+  }
+
+  private int brokers() {
+    return Math.ceilDiv(nodes.size(), 3) * 3;
   }
 
   List<AttackedNode> nodes() {
@@ -199,6 +204,7 @@ final class LoadedNodes implements AutoCloseable {
   void judge() throws IOException, InterruptedException {
     workload.stop();
     probes.close();
+    JsonNode homes = NodeFaults.awaitRest(node(1));
     List<String> topics = new ArrayList<>(workload.site().topics());
     topics.add("__consumer_offsets");
     AttackedServer.awaitReplicas(workload.site().api(), topics, HEAL_WITHIN)
@@ -209,10 +215,13 @@ final class LoadedNodes implements AutoCloseable {
       if (!node.stop(STOP_LIMIT)) {
         run.findings().add(Anomaly.NOT_HEALED, "node " + node.id() + " did not stop cleanly");
       }
-      Files.createSymbolicLink(
-          cluster.resolve("broker-" + node.id()), node.broker(Workload.CLUSTER));
+      for (JsonNode broker : homes.get(node.id() - 1).required("brokers")) {
+        int id = broker.required("id").asInt();
+        Files.createSymbolicLink(
+            cluster.resolve("broker-" + id), node.broker(Workload.CLUSTER, id));
+      }
     }
-    new ReplicaFiles(cluster, nodes.size(), TOPICS)
+    new ReplicaFiles(cluster, brokers(), TOPICS)
         .differences()
         .forEach(difference -> run.findings().add(Anomaly.DIVERGENCE, difference));
   }

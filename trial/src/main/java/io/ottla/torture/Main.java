@@ -100,6 +100,15 @@ public final class Main implements Callable<Integer> {
   private int minutes;
 
   @Option(
+      names = "--nodes",
+      paramLabel = "N",
+      defaultValue = "3",
+      description =
+          "nodes: how many, up to 9. With more than three, brokers move all the time. Default:"
+              + " ${DEFAULT-VALUE}.")
+  private int nodeCount;
+
+  @Option(
       names = "--dir",
       defaultValue = "ottla-data",
       description = "Where the server's directory is made. Default: ./${DEFAULT-VALUE}.")
@@ -166,7 +175,8 @@ public final class Main implements Callable<Integer> {
       case pause -> possible = new PauseAttack(run, PAUSES).attack();
       case clients -> new ClientsAttack(run, CALM, ATTACK, Duration.ofMinutes(minutes)).attack();
       case requests -> new RequestsAttack(run, requests).attack();
-      case nodes -> possible = new NodesAttack(run, Duration.ofMinutes(minutes)).attack();
+      case nodes ->
+          possible = new NodesAttack(run, Duration.ofMinutes(minutes), nodeCount).attack();
       case idle -> new IdleAttack(run, IDLE).attack();
     }
     return possible;

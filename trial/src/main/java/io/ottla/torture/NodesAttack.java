@@ -20,7 +20,6 @@ import java.util.concurrent.locks.LockSupport;
  * stopped and paused, networks are cut, lossy and slow, and disks are lost. One owner.
  */
 public final class NodesAttack {
-  private static final int NODES = 3;
 
   /**
    * The pause of the clients between requests. The attacker remembers each event, and an hour
@@ -33,12 +32,14 @@ public final class NodesAttack {
 
   private final Run run;
   private final Duration time;
+  private final int nodes;
   private final List<Long> failoversNanos = new ArrayList<>();
 
   /**
    * @param time no fault is begun after it
    */
-  public NodesAttack(Run run, Duration time) {
+  public NodesAttack(Run run, Duration time, int nodes) {
+    this.nodes = nodes;
     this.run = run;
     this.time = time;
   }
@@ -53,15 +54,15 @@ public final class NodesAttack {
       return false;
     }
     try (Workspace workspace = run.workspace();
-        MachineNetwork network = MachineNetwork.create(NODES);
+        MachineNetwork network = MachineNetwork.create(nodes);
         LoadedNodes loaded =
             LoadedNodes.start(
                 run,
                 workspace.directory(),
-                Machine.of(network, NODES),
+                Machine.of(network, nodes),
                 List.of(),
                 Workload.Size.normal(),
-                REST)) {
+                REST.multipliedBy(nodes - 2))) {
       attack(network, loaded);
     }
     return true;
@@ -84,9 +85,12 @@ public final class NodesAttack {
   private void round(NodeFaults faults, LoadedNodes loaded)
       throws IOException, InterruptedException {
     loaded.probes().forget();
+    if (nodes > 3) {
+      faults.drainAnother(loaded.node(loaded.leading()));
+    }
     LockSupport.parkNanos(run.time(200, 1_500).toNanos());
     int leading = loaded.leading();
-    int victim = run.random().nextInt(2) == 0 ? leading : 1 + run.random().nextInt(NODES);
+    int victim = run.random().nextInt(2) == 0 ? leading : 1 + run.random().nextInt(nodes);
     long faultNanos = System.nanoTime();
     boolean wasLost = faults.next(loaded.node(victim));
     if (wasLost && victim == leading) {
@@ -114,7 +118,7 @@ public final class NodesAttack {
     List<Long> sorted = failoversNanos.stream().sorted().toList();
     if (!sorted.isEmpty()) {
       Run.say(
-          "next ack at another node after the leading one was lost: p50 %.2f s, p99 %.2f s, max"
+          "acks of all partitions after the leading node was lost: p50 %.2f s, p99 %.2f s, max"
               + " %.2f s, of %d",
           sorted.get(sorted.size() / 2) / 1e9,
           sorted.get(sorted.size() * 99 / 100) / 1e9,

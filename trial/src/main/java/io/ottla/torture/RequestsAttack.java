@@ -32,7 +32,14 @@ public final class RequestsAttack {
 
   /** The operations that need a backup, or a server that was started with a file of tokens. */
   private static final Set<String> WITHOUT_EXAMPLE =
-      Set.of("restoreTopics", "replaceNode", "createToken", "listTokens");
+      Set.of(
+          "restoreTopics",
+          "replaceNode",
+          "drainNode",
+          "cancelDrain",
+          "removeNode",
+          "createToken",
+          "listTokens");
 
   private static final int THREADS = 8;
   private static final long KEPT_BYTES = 16 << 20;

@@ -35,7 +35,12 @@ public final class ClusterCommands {
     @Parameters(paramLabel = "NAME", description = "The cluster's name.")
     private String name;
 
-    @Option(names = "--brokers", paramLabel = "N", description = "1 to 9. Default: 3.")
+    @Option(
+        names = "--brokers",
+        paramLabel = "N",
+        description =
+            "1 to 9. On several nodes 3, 6, … 99: the most nodes that it can use. Default: 3, or"
+                + " two for each of more nodes.")
     private @Nullable Integer brokers;
 
     @Option(

@@ -5,11 +5,13 @@ import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
+import io.ottla.client.admin.BrokerMove;
 import io.ottla.client.admin.NodeDescription;
 import io.ottla.client.admin.OttlaAdmin;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The commands of {@code ./ottla node}, one class for each verb. */
@@ -18,10 +20,16 @@ public final class NodeCommands {
 
   /** Returns the commands, which read from and write to that console. */
   public static List<Object> on(Console console) {
-    return List.of(new NodeList(console), new NodeReplace(console));
+    return List.of(
+        new NodeList(console),
+        new NodeDrain(console),
+        new NodeRemove(console),
+        new NodeReplace(console));
   }
 
-  @Command(name = "list", description = "Lists the nodes of the deployment, and which one leads.")
+  @Command(
+      name = "list",
+      description = "Lists the nodes of the deployment, and the brokers that move between them.")
   static final class NodeList extends AdminCommand {
     NodeList(Console console) {
       super(console);
@@ -29,7 +37,28 @@ public final class NodeCommands {
 
     @Override
     protected int run(OttlaAdmin admin) {
-      return show(console(), json(), admin.listNodes());
+      int code = show(console(), json(), admin.listNodes());
+      for (BrokerMove move : json() ? List.<BrokerMove>of() : admin.listMoves()) {
+        console()
+            .line(
+                "broker "
+                    + move.broker()
+                    + " of "
+                    + move.cluster()
+                    + " moves from node "
+                    + move.from()
+                    + " to "
+                    + move.to()
+                    + ": "
+                    + move.percent()
+                    + " %");
+      }
+      return code;
+    }
+
+    private static String state(NodeDescription node) {
+      boolean isEmpty = node.brokers() == 0 && !node.voter();
+      return node.state() + (!node.draining() ? "" : isEmpty ? ", drained" : ", draining");
     }
 
     static int show(Console console, boolean json, List<NodeDescription> nodes) {
@@ -37,12 +66,13 @@ public final class NodeCommands {
         console.line(document("nodes", nodes, NodeDescription::json));
         return ExitCode.OK;
       }
-      Table table = new Table("NODE", "STATE", "LEADS", "URL");
+      Table table = new Table("NODE", "STATE", "LEADS", "BROKERS", "URL");
       for (NodeDescription node : nodes) {
         table.row(
             node.id(),
-            node.state(),
+            state(node),
             node.leading() ? "yes" : null,
+            node.brokers(),
             node.url().isEmpty() ? null : node.url());
       }
       table.print(console);
@@ -72,6 +102,41 @@ public final class NodeCommands {
                   + id
                   + " will never be used again, even if its machine comes back. Replace it?");
       return NodeList.show(console(), json(), admin.replaceNode(id));
+    }
+  }
+
+  @Command(
+      name = "drain",
+      description = "Moves all brokers away from a node. `node list` shows when it is drained.")
+  static final class NodeDrain extends AdminCommand {
+    @Parameters(paramLabel = "ID", description = "The number of the node.")
+    private int id;
+
+    @Option(names = "--cancel", description = "Let the node have brokers again.")
+    private boolean cancel;
+
+    NodeDrain(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      return NodeList.show(console(), json(), admin.drainNode(id, !cancel));
+    }
+  }
+
+  @Command(name = "remove", description = "Removes a drained node from the deployment.")
+  static final class NodeRemove extends AdminCommand {
+    @Parameters(paramLabel = "ID", description = "The number of the node.")
+    private int id;
+
+    NodeRemove(Console console) {
+      super(console);
+    }
+
+    @Override
+    protected int run(OttlaAdmin admin) {
+      return NodeList.show(console(), json(), admin.removeNode(id));
     }
   }
 }

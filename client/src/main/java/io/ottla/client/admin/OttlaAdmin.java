@@ -470,6 +470,35 @@ public final class OttlaAdmin implements AutoCloseable {
         .objects("nodes", NodeDescription::of);
   }
 
+  /** {@return the brokers that move between nodes now} */
+  public List<BrokerMove> listMoves() {
+    return send(Request.get("node")).objects("moves", BrokerMove::of);
+  }
+
+  /**
+   * Has all brokers leave a node, or ends that. Does not wait for them.
+   *
+   * @param node the number of the node
+   * @param drains false lets the node have brokers again
+   * @return the nodes by number
+   */
+  public List<NodeDescription> drainNode(int node, boolean drains) {
+    String id = Integer.toString(node);
+    return send(drains ? Request.post("node", id, "drain") : Request.delete("node", id, "drain"))
+        .objects("nodes", NodeDescription::of);
+  }
+
+  /**
+   * Removes a drained node for good.
+   *
+   * @param node the number of the node
+   * @return the nodes that are left, by number
+   */
+  public List<NodeDescription> removeNode(int node) {
+    return send(Request.delete("node", Integer.toString(node)))
+        .objects("nodes", NodeDescription::of);
+  }
+
   /** {@return true if the server answers; otherwise throws an {@link OttlaException}} */
   public boolean isLive() {
     send(Request.get("health", "live"));

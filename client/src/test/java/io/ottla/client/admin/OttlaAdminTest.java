@@ -87,11 +87,13 @@ class OttlaAdminTest {
 
   @Test
   void nodesAreListed() {
-    String node = "{\"id\":2,\"url\":\"http://h:8080\",\"state\":\"up\",\"leading\":true}";
+    String node =
+        "{\"id\":2,\"url\":\"http://h:8080\",\"state\":\"up\",\"leading\":true,"
+            + "\"voter\":true,\"draining\":false,\"brokers\":[{\"id\":2}]}";
     server.answer("GET /node", 200, "{\"nodes\":[" + node + "]}");
 
     assertThat(admin.listNodes())
-        .containsExactly(new NodeDescription(2, "http://h:8080", "up", true, node));
+        .containsExactly(new NodeDescription(2, "http://h:8080", "up", true, false, true, 1, node));
   }
 
   @Test

@@ -18,6 +18,7 @@ import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -196,11 +197,11 @@ class FailingRoundsTest {
     Duration brief = Duration.ofMillis(1);
 
     assertThat(
-            new PendingControl(List.of(trim))
+            new PendingControl(List.of(trim), OptionalLong.empty())
                 .await(brief, new DeadlineWatch("unstarted", List::of), () -> false))
         .isInstanceOf(Outcome.Unknown.class);
     assertThat(
-            new PendingControl(List.of(trim))
+            new PendingControl(List.of(trim), OptionalLong.empty())
                 .await(brief, new DeadlineWatch("unstarted", List::of), () -> true))
         .isInstanceOf(Outcome.NotAppended.class);
   }

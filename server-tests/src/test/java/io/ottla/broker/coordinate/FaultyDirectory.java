@@ -46,7 +46,11 @@ final class FaultyDirectory implements TopicDirectory, AutoCloseable {
     LOST_BUT_APPLIED,
     THROWN,
     /** An error in the coordinator, before there is an entry. */
-    ERROR
+    ERROR,
+    /** Another node takes the lead with the next change of the metadata. */
+    LEAVING,
+    /** Another node leads. */
+    LED_ELSEWHERE
   }
 
   FaultyDirectory(TestDeployment deployment) {
@@ -96,8 +100,9 @@ final class FaultyDirectory implements TopicDirectory, AutoCloseable {
 
     @Override
     public CompletableFuture<RoundOutcome> submit(long term, ByteBuffer payload) {
-      return switch (next.getAndUpdate(fault -> fault == Fault.ALL_REFUSED ? fault : Fault.NONE)) {
-        case NONE, ERROR -> real.submit(term, payload);
+      return switch (next.getAndUpdate(
+          fault -> fault == Fault.ALL_REFUSED || fault == Fault.LEAVING ? fault : Fault.NONE)) {
+        case NONE, ERROR, LEAVING, LED_ELSEWHERE -> real.submit(term, payload);
         case REFUSED, ALL_REFUSED ->
             CompletableFuture.completedFuture(new RoundOutcome.NotAppended("by the test"));
         case LOST -> CompletableFuture.completedFuture(new RoundOutcome.Unknown("by the test"));
@@ -105,6 +110,10 @@ final class FaultyDirectory implements TopicDirectory, AutoCloseable {
             real.submit(term, payload).thenApply(_ -> new RoundOutcome.Unknown("by the test"));
         case THROWN -> throw new IllegalStateException("thrown by the test");
       };
+    }
+
+    boolean isLedElsewhere() {
+      return next.get() == Fault.LED_ELSEWHERE;
     }
 
     void throwIfTold() {
@@ -146,6 +155,16 @@ final class FaultyDirectory implements TopicDirectory, AutoCloseable {
     @Override
     public Optional<LedReplica> ledHere() {
       return real.ledHere();
+    }
+
+    @Override
+    public boolean isLedElsewhere() {
+      return replication.isLedElsewhere();
+    }
+
+    @Override
+    public boolean provesLead() {
+      return !isLedElsewhere();
     }
   }
 
@@ -198,6 +217,7 @@ final class FaultyDirectory implements TopicDirectory, AutoCloseable {
 
     @Override
     public Answer<MetadataResult> submit(MetadataCommand command, Duration timeout) {
+      next.compareAndSet(Fault.LEAVING, Fault.LED_ELSEWHERE);
       return real.submit(command, timeout);
     }
   }

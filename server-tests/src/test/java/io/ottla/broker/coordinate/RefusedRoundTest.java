@@ -137,6 +137,19 @@ class RefusedRoundTest {
   }
 
   @Test
+  void aDeletionThatIsDoneIsNotPassedToTheNextCoordinator() throws IOException {
+    try (FaultyDirectory faulty = open();
+        Consuming it = Consuming.over(faulty.deployment(), faulty)) {
+      long id = it.poll(Poll.subscribe("t").manual()).consumerId();
+
+      faulty.next(Fault.LEAVING);
+
+      assertThat(it.deletes.delete(id)).isInstanceOf(Answer.Ok.class);
+      assertThat(faulty.clusters().getFirst().view().consumers()).isEmpty();
+    }
+  }
+
+  @Test
   void aPollThatIsRefusedEndsNoStream() throws Exception {
     try (FaultyDirectory faulty = open();
         Consuming it = Consuming.over(faulty.deployment(), faulty)) {

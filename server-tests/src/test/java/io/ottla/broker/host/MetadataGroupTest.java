@@ -41,7 +41,8 @@ class MetadataGroupTest {
           168,
           new UUID(2, 2),
           List.of(new BrokerIdentity(1, "127.0.0.1", 8080, 0)),
-          0);
+          0,
+          false);
 
   /**
    * A time limit that tests wait out. Their first attempt must begin within it, also on a busy
@@ -133,7 +134,7 @@ class MetadataGroupTest {
 
   @Test
   void aCommandWhoseLeaderIsGoneIsSentToTheNextOne() {
-    MetadataGroup metadata = new MetadataGroup(new Silenced(), ClusterView.empty(), false, _ -> {});
+    MetadataGroup metadata = new MetadataGroup(new Silenced(), ClusterView.empty(), _ -> {});
 
     assertThat(
             metadata.submit(
@@ -151,7 +152,7 @@ class MetadataGroupTest {
   }
 
   private static RefusalCode refusal(ReplicationGroup group, MetadataCommand command) {
-    MetadataGroup metadata = new MetadataGroup(group, ClusterView.empty(), false, _ -> {});
+    MetadataGroup metadata = new MetadataGroup(group, ClusterView.empty(), _ -> {});
     return TestDeployment.refusal(metadata.submit(command, WAITED_OUT)).code();
   }
 }

@@ -58,7 +58,7 @@ class BrokerHomesTest {
     for (int id = 1; id <= brokers; id++) {
       list.add(new BrokerIdentity(id, "127.0.0.1", 8080, 0));
     }
-    return new ClusterIdentity(CLUSTER, 0, "c1", "c1", 3, 168, new UUID(2, 2), list, 0);
+    return new ClusterIdentity(CLUSTER, 0, "c1", "c1", 3, 168, new UUID(2, 2), list, 0, false);
   }
 
   private static List<GroupSpec> groups(int brokers) {
@@ -81,7 +81,7 @@ class BrokerHomesTest {
     disk.createDirectories(DATA);
     disk.forceDirectory(Path.of("/"));
     homes.announce();
-    homes.create(false);
+    homes.create(_ -> true, false);
     for (int id = 1; id <= brokers; id++) {
       assertThat(homes.prepare(id)).isFalse();
       host(id);

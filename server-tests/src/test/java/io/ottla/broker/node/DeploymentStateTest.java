@@ -32,7 +32,8 @@ class DeploymentStateTest {
         168,
         UUID.randomUUID(),
         List.of(new BrokerIdentity(1, "10.0.0.1", 8080, 7)),
-        7);
+        7,
+        false);
   }
 
   private Result apply(DeploymentCommand command) throws IOException {
@@ -47,11 +48,12 @@ class DeploymentStateTest {
   @Test
   void aClusterGetsANumberThatNoneEverHad() throws IOException {
     ClusterIdentity first = cluster("a");
-    assertThat(apply(DeploymentCommand.create(first, 0)).identity().orElseThrow().number())
+    assertThat(
+            apply(DeploymentCommand.create(first, 0, List.of(1))).identity().orElseThrow().number())
         .isEqualTo(1);
     apply(DeploymentCommand.delete(first.clusterId()));
 
-    Result second = apply(DeploymentCommand.create(cluster("a"), 0));
+    Result second = apply(DeploymentCommand.create(cluster("a"), 0, List.of(1)));
 
     assertThat(second.refusal()).isEmpty();
     assertThat(second.identity().orElseThrow().number()).isEqualTo(2);
@@ -59,9 +61,9 @@ class DeploymentStateTest {
 
   @Test
   void aNameIsTakenOnce() throws IOException {
-    apply(DeploymentCommand.create(cluster("a"), 0));
+    apply(DeploymentCommand.create(cluster("a"), 0, List.of(1)));
 
-    assertThat(apply(DeploymentCommand.create(cluster("a"), 0)).refusal())
+    assertThat(apply(DeploymentCommand.create(cluster("a"), 0, List.of(1))).refusal())
         .contains("exists already");
     assertThat(view().clusters()).hasSize(1);
   }
@@ -72,7 +74,7 @@ class DeploymentStateTest {
     UUID fresh = UUID.randomUUID();
     for (DeploymentCommand command :
         List.of(
-            DeploymentCommand.create(a, 0),
+            DeploymentCommand.create(a, 0, List.of(1)),
             DeploymentCommand.made(a.clusterId(), 2),
             DeploymentCommand.replace(1, fresh),
             DeploymentCommand.delete(a.clusterId()))) {
@@ -87,10 +89,10 @@ class DeploymentStateTest {
   @Test
   void aDeletedClusterDoesNotComeBack() throws IOException {
     ClusterIdentity a = cluster("a");
-    apply(DeploymentCommand.create(a, 0));
+    apply(DeploymentCommand.create(a, 0, List.of(1)));
     apply(DeploymentCommand.delete(a.clusterId()));
 
-    assertThat(apply(DeploymentCommand.create(a, 0)).refusal()).contains("deleted");
+    assertThat(apply(DeploymentCommand.create(a, 0, List.of(1))).refusal()).contains("deleted");
     assertThat(view().clusters()).isEmpty();
     assertThat(view().deleted()).containsExactly(a.clusterId());
   }
@@ -98,7 +100,7 @@ class DeploymentStateTest {
   @Test
   void aCheckpointHoldsAllOfIt() throws IOException {
     ClusterIdentity a = cluster("a");
-    apply(DeploymentCommand.create(a, 0));
+    apply(DeploymentCommand.create(a, 0, List.of(1)));
     apply(DeploymentCommand.made(a.clusterId(), 3));
     apply(DeploymentCommand.replace(2, UUID.randomUUID()));
     DeploymentView before = view();

@@ -61,7 +61,8 @@ class FoundingTest {
                 () -> "",
                 disk,
                 InstantSource.system(),
-                ReplicationSettings.production());
+                ReplicationSettings.production(),
+                NodeConfig.NodePolicy.USUAL);
         file = new Founding(config, files(), Growth.open(config)).step(file, words).file();
       }
     }
@@ -89,10 +90,10 @@ class FoundingTest {
           join,
           List.of(),
           "http://" + address,
-          true,
+          ViewWord.NONE,
           GrowthWord.NONE,
           0,
-          Map.of());
+          BrokersWord.NONE);
     }
   }
 

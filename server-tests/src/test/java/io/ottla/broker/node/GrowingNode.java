@@ -1,14 +1,13 @@
 package io.ottla.broker.node;
 
-import io.ottla.broker.growth.BrokerOffer;
 import io.ottla.broker.identity.BrokerHomes;
 import io.ottla.broker.identity.ClusterFile;
 import io.ottla.broker.identity.ClusterFiles;
-import io.ottla.broker.identity.DepartedBrokers;
 import io.ottla.broker.identity.DeploymentFiles;
 import io.ottla.broker.identity.NodeFile;
 import io.ottla.broker.identity.NodeFiles;
 import io.ottla.broker.layout.ClusterLayout;
+import io.ottla.broker.move.BrokerOffer;
 import io.ottla.broker.port.KafkaPorts;
 import io.ottla.broker.time.GuardedClock;
 import io.ottla.broker.time.GuardedClock.TimeSource;
@@ -61,7 +60,8 @@ final class GrowingNode {
             () -> "tokens",
             disk,
             InstantSource.system(),
-            ReplicationSettings.production());
+            ReplicationSettings.production(),
+            NodeConfig.NodePolicy.USUAL);
     disk.createDirectoriesDurably(HOME);
     file = files().open();
   }
@@ -162,10 +162,10 @@ final class GrowingNode {
         config.join(),
         List.of(),
         config.url(),
-        true,
+        ViewWord.NONE,
         growth.map(Growth::word).orElse(GrowthWord.NONE),
         0,
-        Map.of());
+        BrokersWord.NONE);
   }
 
   /** Notes that another node has taken a lost one's place. */
@@ -190,14 +190,15 @@ final class GrowingNode {
             168,
             UUID.randomUUID(),
             all,
-            0);
+            0,
+            false);
     ClusterFiles files = new ClusterFiles(disk, List.of(HOME));
     DeploymentFiles deployment = DeploymentFiles.open(disk, List.of(HOME), files);
     deployment.takeNumber(Math.max(number, deployment.nextClusterNumber()));
     BrokerHomes homes = homes(ClusterFile.creating(identity, KafkaPorts.NONE), OptionalInt.empty());
     homes.announce();
     deployment.add(logDirectory);
-    homes.create(false);
+    homes.create(_ -> true, false);
     homes.ready();
     for (int id = 1; id <= brokers; id++) {
       Path broker = homes.directory(id);
@@ -217,7 +218,7 @@ final class GrowingNode {
   }
 
   private BrokerHomes.Storage storage(OptionalInt only) {
-    return new BrokerHomes.Storage(disk, clock, List.of(HOME), only);
+    return new BrokerHomes.Storage(disk, clock, List.of(HOME), only.isPresent());
   }
 
   private ClusterFile clusterFile(String logDirectory) throws IOException {
@@ -253,9 +254,14 @@ final class GrowingNode {
   /** Opens a cluster as one node of several does, and returns the brokers that may run here. */
   List<Integer> opened(String cluster) throws IOException {
     OptionalInt only = OptionalInt.of(file.id());
-    DepartedBrokers.setAside(storage(only), clusterFile(cluster));
+
     BrokerHomes homes = homes(clusterFile(cluster), only);
     homes.open();
+    for (int id = 1; id <= 3; id++) {
+      if (id != file.id()) {
+        homes.setAside(id, "moved-to-node-" + id); // as the keeper of homes does
+      }
+    }
     return homes.prepare(file.id()) ? List.of(file.id()) : List.of();
   }
 

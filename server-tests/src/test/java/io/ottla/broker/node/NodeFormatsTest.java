@@ -2,6 +2,9 @@ package io.ottla.broker.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.broker.place.BrokerName;
+import io.ottla.broker.place.Topology;
+import io.ottla.broker.place.TopologyChange;
 import io.ottla.disk.ForgetfulDisk;
 import io.ottla.metadata.ClusterIdentity;
 import io.ottla.metadata.ClusterIdentity.BrokerIdentity;
@@ -13,6 +16,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** The bytes of the group in which the nodes agree: its entries, its checkpoint and its origin. */
@@ -20,16 +24,30 @@ class NodeFormatsTest {
   private static final UUID CLUSTER = new UUID(0, 1);
   private static final List<DeploymentCommand> COMMANDS =
       List.of(
-          DeploymentCommand.create(cluster(), 9092),
+          DeploymentCommand.create(cluster(), 9092, List.of(1)),
           DeploymentCommand.made(CLUSTER, 2),
           DeploymentCommand.listenOn(CLUSTER, 9192),
           DeploymentCommand.replace(3, new UUID(0, 3)),
           DeploymentCommand.tokens("", "{}"),
           DeploymentCommand.delete(new UUID(0, 4)));
+  private static final BrokerName BROKER = new BrokerName(CLUSTER, 1);
+  private static final BrokerName VOTE = new BrokerName(BrokerName.VOTERS, 1);
+  private static final List<TopologyChange> CHANGES =
+      List.of(
+          new TopologyChange.SettleCluster(CLUSTER, List.of(1)),
+          new TopologyChange.AddNode(4, new UUID(0, 6)),
+          new TopologyChange.DrainNode(1, true),
+          new TopologyChange.BeginMove(BROKER, 4, Topology.FOUNDED.cellOf(BROKER)),
+          new TopologyChange.HandOverMove(10),
+          new TopologyChange.FinishMove(10),
+          new TopologyChange.WithdrawMove(10),
+          new TopologyChange.RemakeBroker(VOTE, 4, Topology.FOUNDED.cellOf(VOTE)),
+          new TopologyChange.RemoveNode(1));
 
   private static ClusterIdentity cluster() {
     var brokers = List.of(new BrokerIdentity(1, "10.0.0.1", 8080, 100));
-    return new ClusterIdentity(CLUSTER, 1, "c1", "logs/c1", 3, 168, new UUID(0, 2), brokers, 100);
+    return new ClusterIdentity(
+        CLUSTER, 1, "c1", "logs/c1", 3, 168, new UUID(0, 2), brokers, 100, false);
   }
 
   @Test
@@ -50,12 +68,23 @@ class NodeFormatsTest {
     new FirstAgreement(new UUID(0, 5), first).write(disk, data);
     golden.add(".first-agreement", disk.readAll(FirstAgreement.path(data)));
 
+    for (TopologyChange change : CHANGES) {
+      ByteBuffer payload = ByteBuffer.wrap(NodeJson.write(DeploymentCommand.place(change)));
+      golden.add("entry " + ++index, payload);
+      assertThat(state.apply(new Entry(index, 1, 1_000, payload)).refusal()).isEmpty();
+      if (change instanceof TopologyChange.HandOverMove
+          || change instanceof TopologyChange.RemoveNode) {
+        golden.add("the state after it", state.capture().state());
+        state.restore(Optional.of(state.capture().state()));
+      }
+    }
     golden.verify();
   }
 
   @Test
   void everyCommandIsAmongThem() {
-    assertThat(COMMANDS)
+    assertThat(CHANGES).hasSameSizeAs(TopologyChange.class.getPermittedSubclasses());
+    assertThat(Stream.concat(COMMANDS.stream(), CHANGES.stream().map(DeploymentCommand::place)))
         .map(DeploymentCommand::kind)
         .containsOnly(DeploymentCommand.CommandKind.values());
   }

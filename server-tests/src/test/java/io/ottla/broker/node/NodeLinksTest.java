@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.broker.identity.NodeFile;
 import io.ottla.broker.identity.NodeStarts;
+import io.ottla.broker.place.HomeNode;
 import io.ottla.peer.Frame;
 import io.ottla.peer.PeerConnection;
 import io.ottla.peer.PeerServer;
@@ -49,13 +50,13 @@ class NodeLinksTest {
     InetSocketAddress address = server.address();
     String nobody = address.getHostString() + ":1";
     NodeWatch watch = new NodeWatch(nobody, List.of(nobody), Optional.empty());
-    links = new NodeLinks(cluster, server, watch, Optional.empty());
-    links.renew(file);
+    links = new NodeLinks(cluster, server, watch, Optional.empty(), file);
+    links.renew(List.of(new HomeNode(1, 0), new HomeNode(2, 0)));
   }
 
   /** Connects as that node does, which believes to be node 2. */
   private PeerConnection connectAs(UUID node) throws IOException {
-    String service = RaftInbox.name(cluster.clusterId(), 1) + "/" + own + "/" + node;
+    String service = RaftInbox.name(cluster.clusterId(), 1) + "/" + own + "/0/" + node + "/0";
     return PeerConnection.open(server.address(), Optional.empty(), service, LIMIT);
   }
 
@@ -70,5 +71,12 @@ class NodeLinksTest {
     }
     assertThatThrownBy(() -> connectAs(lost)).hasMessageContaining("there is no");
     assertThatCode(() -> connectAs(next).close()).doesNotThrowAnyException();
+  }
+
+  @Test
+  void aFormerStayOfABrokerIsNotHeardAnyMore() throws Exception {
+    connectAs(lost).close();
+    links.renew(List.of(new HomeNode(1, 0), new HomeNode(2, 17)));
+    assertThatThrownBy(() -> connectAs(lost)).hasMessageContaining("there is no");
   }
 }

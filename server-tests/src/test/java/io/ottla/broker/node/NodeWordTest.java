@@ -8,7 +8,6 @@ import io.ottla.broker.identity.NodeStarts;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -34,10 +33,10 @@ class NodeWordTest {
         List.of(),
         List.of(),
         "http://10.0.0.2:8080",
-        true,
+        ViewWord.NONE,
         GrowthWord.NONE,
         0,
-        Map.of());
+        BrokersWord.NONE);
   }
 
   @Test

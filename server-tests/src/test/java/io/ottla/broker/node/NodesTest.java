@@ -76,7 +76,8 @@ class NodesTest {
             () -> "",
             new SystemDisk(),
             InstantSource.system(),
-            ReplicationSettings.production()),
+            ReplicationSettings.production(),
+            NodeConfig.NodePolicy.USUAL),
         () -> false,
         _ -> {});
   }
@@ -94,7 +95,7 @@ class NodesTest {
       brokers.add(new BrokerIdentity(id, "127.0.0.1", 8080, 0));
     }
     return new ClusterIdentity(
-        UUID.randomUUID(), 1, name, name, 3, 168, UUID.randomUUID(), brokers, 0);
+        UUID.randomUUID(), 1, name, name, 3, 168, UUID.randomUUID(), brokers, 0, false);
   }
 
   /**
@@ -104,7 +105,7 @@ class NodesTest {
   void aNodeSeesTheClusterThatItHasCreatedThoughAnotherOneLeads() throws Exception {
     for (int i = 0; i < CLUSTERS; i++) {
       for (Nodes node : nodes) {
-        ClusterIdentity created = node.create(cluster("c" + i + "-" + node.id()), 0);
+        ClusterIdentity created = node.create(cluster("c" + i + "-" + node.id()), 0, List.of(1));
 
         assertThat(node.view().cluster(created.clusterId())).isPresent();
       }
@@ -179,7 +180,7 @@ class NodesTest {
     Awaitility.await()
         .atMost(Duration.ofSeconds(30))
         .ignoreExceptions() // until a node leads
-        .untilAsserted(() -> nodes.get(index).create(wanted, 0));
+        .untilAsserted(() -> nodes.get(index).create(wanted, 0, List.of(1)));
     return wanted.clusterId();
   }
 

@@ -76,7 +76,8 @@ class SlowNodesTest {
             () -> "",
             new SystemDisk(),
             InstantSource.system(),
-            ReplicationSettings.production());
+            ReplicationSettings.production(),
+            NodeConfig.NodePolicy.USUAL);
     var _ =
         starts.submit(() -> nodes.add(Nodes.open(config, () -> stopping, what -> waitsFor = what)));
   }

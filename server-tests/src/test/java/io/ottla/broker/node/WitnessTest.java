@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
@@ -61,10 +60,10 @@ class WitnessTest {
           List.of(),
           List.of(),
           "",
-          true,
+          ViewWord.NONE,
           GrowthWord.NONE,
           0,
-          Map.of());
+          BrokersWord.NONE);
     }
 
     void hear(List<NodeWord> words) {

@@ -75,7 +75,7 @@ final class ScriptedCluster implements ServingCluster, TopicDirectory, AutoClose
         List.of(new BrokerIdentity(1, "h", 1, 0), new BrokerIdentity(2, "h", 1, 0));
     change(
         new MetadataCommand.InitializeCluster(
-            new ClusterIdentity(id(), 0, name(), "c1", 3, -1, new UUID(8, 8), brokers, 0)));
+            new ClusterIdentity(id(), 0, name(), "c1", 3, -1, new UUID(8, 8), brokers, 0, false)));
   }
 
   UUID createTopic(String name, int partitions, TopicConfig config) {
@@ -164,11 +164,5 @@ final class ScriptedCluster implements ServingCluster, TopicDirectory, AutoClose
   @Override
   public void close() {
     groups.forEach(group -> group.accumulator().close());
-  }
-
-  @Override
-  public boolean isLedElsewhere() {
-    betweenAttempts.run();
-    return false;
   }
 }

@@ -60,6 +60,11 @@ class MovingLeadTest {
 
   @BeforeEach
   void allAreReady() {
+    ALL.forEach(
+        node ->
+            until(
+                () ->
+                    leader().post("/cluster/c1/brokers/" + node + "/start", "{}").status() == 200));
     ALL.forEach(node -> until(() -> nodes.api(node).get("/health/ready").status() == 200));
   }
 
@@ -123,9 +128,14 @@ class MovingLeadTest {
     return new String(socket.getInputStream().readAllBytes(), UTF_8);
   }
 
-  /** Returns whether a node leads the data group that has a partition of an invisible topic. */
-  private static boolean holdsRestored(int node) {
-    Cluster c1 = cluster(node, "c1").orElseThrow();
+  /** Returns whether a leader has a partition of an invisible topic. */
+  private static boolean holdsRestored() {
+    return ALL.stream()
+        .map(node -> cluster(node, "c1").orElseThrow())
+        .anyMatch(MovingLeadTest::holdsRestored);
+  }
+
+  private static boolean holdsRestored(Cluster c1) {
     return c1.dataGroups().stream()
         .flatMap(group -> group.ledHere().stream())
         .flatMap(led -> led.configs().keySet().stream())
@@ -151,9 +161,9 @@ class MovingLeadTest {
     String head = "POST " + restore + " HTTP/1.1\r\nContent-Type: application/x-tar";
     try (Socket socket = begin(first, head + "\r\nContent-Length: " + backup.length)) {
       socket.getOutputStream().write(backup, 0, backup.length - LAST_BYTES);
-      until(() -> holdsRestored(first));
+      until(MovingLeadTest::holdsRestored);
       int second = nodes.leadElsewhere();
-      until(() -> nodes.api(second).get("/health/ready").status() == 200 && !holdsRestored(second));
+      until(() -> nodes.api(second).get("/health/ready").status() == 200 && !holdsRestored());
       if (getsItBack) {
         nodes.lead(first);
       }
@@ -217,8 +227,10 @@ class MovingLeadTest {
                 c1.retentionHours(),
                 UUID.randomUUID(),
                 c1.brokers(),
-                c1.createdAtMs()),
-            KafkaPorts.NONE);
+                c1.createdAtMs(),
+                false),
+            KafkaPorts.NONE,
+            ALL);
   }
 
   @Test
@@ -280,12 +292,12 @@ class MovingLeadTest {
           CompletableFuture.supplyAsync(
               () -> nodes.api(first).post(broker + "/stop", "{\"mode\":\"crash\"}"),
               Thread::startVirtualThread);
-      // The node needs a moment to notice this, and then hands over the lead.
+
       await()
           .atMost(ServedNodes.PATIENCE)
           .pollInterval(Duration.ofMillis(1))
           .until(() -> leadsNothing(c1));
-      // In one piece, as curl sends it. A node passes on again only what it has kept.
+
       send(socket, head("POST /events HTTP/1.1\r\nContent-Length: " + event.length()) + event);
       answer = answer(socket);
       stop.get().ok(200);
@@ -308,7 +320,7 @@ class MovingLeadTest {
   }
 
   @Test
-  void aCompressedPublishDoesNotFollowTheLeadAndSaysThatNothingIsAppended() throws IOException {
+  void aCompressedPublishFollowsTheLead() throws IOException {
     createTopic("c1", "zipped");
     ByteArrayOutputStream zipped = new ByteArrayOutputStream();
     try (GZIPOutputStream gzip = new GZIPOutputStream(zipped)) {
@@ -317,12 +329,12 @@ class MovingLeadTest {
 
     String answer = publishAsTheLeadMoves("\r\nContent-Encoding: gzip", zipped.toByteArray());
 
-    assertThat(answer).startsWith("HTTP/1.1 503").contains("no_leader", "\"appended\":false");
-    assertThat(count("zipped")).isZero();
+    assertThat(answer).startsWith("HTTP/1.1 201");
+    assertThat(count("zipped")).isEqualTo(1);
   }
 
   @Test
-  void anUploadThatHasAppendedEventsDoesNotFollowTheLeadAndCountsThem() throws IOException {
+  void anUploadThatHasAppendedEventsGoesOnWithTheNextLeader() throws IOException {
     createTopic("c1", "begun");
     int first = nodes.leading();
     String upload = "POST /events?cluster=c1&topic=begun&lines=value HTTP/1.1";
@@ -337,8 +349,8 @@ class MovingLeadTest {
       answer = answer(socket);
     }
 
-    assertThat(answer).startsWith("HTTP/1.1 503").contains("\"count\":1", "\"appended\":false");
-    assertThat(count("begun")).isEqualTo(1);
+    assertThat(answer).startsWith("HTTP/1.1 201").contains("\"count\":2");
+    assertThat(count("begun")).isEqualTo(2);
   }
 
   private static byte[] event(String topic) {
@@ -361,7 +373,8 @@ class MovingLeadTest {
   private static void loseAllLeads(int node) {
     nodes.leadElsewhere();
     Cluster c1 = cluster(node, "c1").orElseThrow();
-    until(() -> c1.isLedElsewhere() && leadsNothing(c1));
+    leader().post("/cluster/c1/brokers/" + node + "/stop", "{}").ok(200);
+    until(() -> leadsNothing(c1));
   }
 
   private static boolean leadsNothing(Cluster cluster) {

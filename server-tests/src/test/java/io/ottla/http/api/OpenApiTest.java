@@ -39,7 +39,8 @@ class OpenApiTest {
   private static final String POSITION_LOST = "\"code\":\"position_lost\"";
 
   /** Operations whose examples need a backup, or a node that is lost. */
-  private static final Set<String> NEEDING_MORE = Set.of("restoreTopics", "replaceNode");
+  private static final Set<String> NEEDING_MORE =
+      Set.of("restoreTopics", "replaceNode", "drainNode", "cancelDrain", "removeNode");
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 

@@ -114,6 +114,9 @@ class PermissionsTest {
       DELETE /token/none |
       GET /node | odrws
       POST /node/9/replace | o
+      POST /node/9/drain | o
+      DELETE /node/9/drain | o
+      DELETE /node/9 | o
       GET / | odrws
       GET /caller | odrws
       GET /audit |

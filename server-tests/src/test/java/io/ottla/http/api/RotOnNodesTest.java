@@ -56,7 +56,7 @@ class RotOnNodesTest {
   @Test
   void aReadGetsWhatOnlyOneOtherNodeHasWhole() throws IOException {
     publish("read");
-    int leading = nodes.leading();
+    int leading = leader();
     flip(leading, 2);
     flip(leading % 3 + 1, 2);
 
@@ -73,7 +73,7 @@ class RotOnNodesTest {
     nodes.api(1).post("/events", "{\"topic\":\"large\",\"value\":\"" + value + "\"}").ok(201);
     awaitCopies();
 
-    flip(nodes.leading(), 0);
+    flip(leader(), 0);
 
     assertThat(read(0).ok(200).toString().contains(value)).isTrue();
   }
@@ -110,7 +110,7 @@ class RotOnNodesTest {
   @Test
   void aCheckNamesTheNodeWhoseBytesDifferAlthoughAllItsBatchesAreWhole() throws IOException {
     publish("forged");
-    int follower = nodes.leading() % 3 + 1;
+    int follower = leader() % 3 + 1;
     ByteBuffer batch = ByteBuffer.wrap(Arrays.copyOf(whole, whole.length / EVENTS));
     batch.put(positionOf(0), (byte) 'N');
     CRC32C checksum = new CRC32C();
@@ -129,7 +129,7 @@ class RotOnNodesTest {
   @Order(Integer.MAX_VALUE)
   void aBrokerWhoseDirectoryIsLostIsRebuiltAndTakesNoDamageFromItsSource() throws Exception {
     publish("rebuilt");
-    int leading = nodes.leading();
+    int leading = leader();
     int lost = leading % 3 + 1;
     nodes.stop(lost);
     assertThat(check().get("partitions").get(0).get("missing")).hasToString("[" + lost + "]");
@@ -161,8 +161,23 @@ class RotOnNodesTest {
     eventually(() -> assertThat(nodes.api(1).post("/topic", settings).status()).isIn(201, 409));
   }
 
+  /** Returns the node that leads the topic's partition. */
+  private int leader() {
+    return await()
+        .atMost(ServedNodes.PATIENCE)
+        .until(
+            () ->
+                nodes
+                    .api(nodes.leading())
+                    .get("/topic/" + topic)
+                    .json()
+                    .at("/partitions/0/leader")
+                    .asInt(0),
+            node -> node > 0);
+  }
+
   private void awaitCopies() throws IOException {
-    whole = Files.readAllBytes(segment(nodes.leading()));
+    whole = Files.readAllBytes(segment(leader()));
     awaitAllWhole();
   }
 
@@ -191,7 +206,7 @@ class RotOnNodesTest {
 
   private Api.Answer read(int offset) {
     return nodes
-        .api(1)
+        .api(leader())
         .get("/events?topic=" + topic + "&partition=0&max_events=1&offset=" + offset);
   }
 

@@ -10,6 +10,8 @@ import io.ottla.broker.node.Nodes;
 import io.ottla.broker.port.KafkaAddress;
 import io.ottla.broker.port.ServerAddress;
 import io.ottla.broker.space.DiskReserve;
+import io.ottla.broker.webhook.TargetConnection;
+import io.ottla.broker.webhook.TargetRules;
 import io.ottla.disk.SystemDisk;
 import io.ottla.http.server.HttpServer;
 import io.ottla.replication.group.ReplicationSettings;
@@ -24,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -34,8 +37,13 @@ final class ServedNodes implements AutoCloseable {
   /** Long enough for a machine that does much else. */
   static final Duration PATIENCE = Duration.ofMinutes(2);
 
-  private final Map<Integer, Node> running = new TreeMap<>();
+  private final Map<Integer, Node> running = new ConcurrentSkipListMap<>();
+  private final List<String> join;
   private final Map<Integer, Callable<Node>> starts = new TreeMap<>();
+
+  private ServedNodes(List<String> join) {
+    this.join = join;
+  }
 
   /** A node that runs. */
   private record Node(Deployment deployment, UseCases useCases, HttpServer server) {
@@ -58,7 +66,8 @@ final class ServedNodes implements AutoCloseable {
                       Duration.ofMillis(50)),
                   DiskReserve.usual()),
               () -> join(directory, join, own, clock, server));
-      UseCases useCases = UseCases.of(deployment, clock);
+      UseCases useCases =
+          UseCases.of(deployment, clock, new TargetConnection(new TargetRules(true, List.of())));
       server.serve(useCases);
       return new Node(deployment, useCases, server);
     }
@@ -78,7 +87,8 @@ final class ServedNodes implements AutoCloseable {
                     () -> "",
                     new SystemDisk(),
                     clock,
-                    ReplicationSettings.production()),
+                    ReplicationSettings.production(),
+                    NodeConfig.NodePolicy.USUAL),
                 () -> false,
                 server::waitsFor));
       } catch (InterruptedException e) {
@@ -103,7 +113,7 @@ final class ServedNodes implements AutoCloseable {
   static ServedNodes found(Path directory, InstantSource... clocks)
       throws IOException, InterruptedException {
     List<String> join = freeAddresses(clocks.length);
-    ServedNodes nodes = new ServedNodes();
+    ServedNodes nodes = new ServedNodes(join);
     try (ExecutorService each = Executors.newVirtualThreadPerTaskExecutor()) {
       List<Future<Node>> opening = new ArrayList<>();
       for (int i = 0; i < clocks.length; i++) {
@@ -170,7 +180,7 @@ final class ServedNodes implements AutoCloseable {
 
   /** Has the leading node hand over, and returns the node that leads then. */
   int leadElsewhere() {
-    int next = leading() % running.size() + 1;
+    int next = leading() % Math.min(3, running.size()) + 1;
     lead(next);
     return next;
   }
@@ -198,6 +208,21 @@ final class ServedNodes implements AutoCloseable {
   /** Starts a node that was stopped. */
   void start(int node) throws Exception {
     running.put(node, starts.get(node).call());
+  }
+
+  /** Starts one more node, and returns its number once it is taken in. */
+  int add(Path directory) throws Exception {
+    int node = starts.size() + 1;
+    String own = freeAddresses(1).getFirst();
+    starts.put(
+        node,
+        () -> Node.open(directory.resolve("node-" + node), join, own, InstantSource.system()));
+    start(node);
+    return node;
+  }
+
+  List<Integer> ids() {
+    return List.copyOf(running.keySet());
   }
 
   void stop(int node) throws IOException {

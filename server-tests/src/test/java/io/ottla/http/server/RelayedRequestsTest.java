@@ -117,7 +117,8 @@ class RelayedRequestsTest {
             () -> "",
             new SystemDisk(),
             InstantSource.system(),
-            ReplicationSettings.production()),
+            ReplicationSettings.production(),
+            NodeConfig.NodePolicy.USUAL),
         () -> false,
         _ -> {});
   }

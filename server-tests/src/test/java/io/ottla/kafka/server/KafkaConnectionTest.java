@@ -236,25 +236,6 @@ class KafkaConnectionTest {
     }
   }
 
-  @Test
-  void aLastAnswerIsWrittenAndEndsTheConnection() {
-    Api<?> heartbeat =
-        Api.of(
-            ApiKeys.HEARTBEAT,
-            0,
-            4,
-            Api.SMALL,
-            _ -> new Response.Last(new HeartbeatResponse(new HeartbeatResponseData())));
-    try (TestService service = new TestService(List.of(heartbeat))) {
-      byte[] answers =
-          service.answerTo(
-              messages.request(ApiKeys.HEARTBEAT, VERSION, 1),
-              messages.request(ApiKeys.API_VERSIONS, (short) 0, 2));
-
-      assertThat(correlationIds(answers)).containsExactly(1);
-    }
-  }
-
   private static byte[] produce(short acks, int correlationId) {
     var body = new ProduceRequestData().setAcks(acks).setTransactionalId(null);
     ByteBuffer bytes = ByteBuffer.allocate(100);

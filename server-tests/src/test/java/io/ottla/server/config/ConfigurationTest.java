@@ -196,14 +196,23 @@ class ConfigurationTest {
 
     assertRefused("--peer", "127.0.0.1:9091").hasMessageContaining("--peer needs join");
     assertRefused("--join", three).hasMessageContaining("--join needs peer");
-    assertRefused("--peer", "10.0.0.4:9091", "--join", three, "--peer-tls", "d")
-        .hasMessageContaining("must name this node, too: 10.0.0.4:9091");
+    assertThat(
+            Configuration.of("--peer", "10.0.0.4:9091", "--join", three, "--peer-tls", "d")
+                .find(Settings.PEER))
+        .as("a later node")
+        .isPresent();
     assertRefused("--peer", "10.0.0.1:9091", "--join", three)
         .hasMessageContaining("can be reached from other machines, so --peer-tls must be set");
     assertRefused("--peer", "10.0.0.1", "--join", "10.0.0.1", "--peer-tls", "d")
         .hasMessageContaining("10.0.0.1 is no address like 10.0.0.1:9091");
-    assertRefused("--peer", "10.0.0.1:9091", "--join", three + ",10.0.0.4:9091", "--peer-tls", "d")
-        .hasMessageContaining("has 4 nodes, and at most 3 work together");
+    assertRefused(
+            "--peer",
+            "10.0.0.1:9091",
+            "--join",
+            three + ",10.0.0.4:9091".repeat(30),
+            "--peer-tls",
+            "d")
+        .hasMessageContaining("has 33 nodes, and at most 32 work together");
 
     assertThat(
             Configuration.of("--peer", "10.0.0.1:9091", "--join", three, "--peer-tls", "d")

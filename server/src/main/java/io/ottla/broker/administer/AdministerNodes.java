@@ -1,17 +1,29 @@
 package io.ottla.broker.administer;
 
+import io.ottla.broker.administer.NodeDescription.HostedBroker;
+import io.ottla.broker.administer.NodeDescription.MoveDescription;
+import io.ottla.broker.administer.NodeDescription.NodeList;
 import io.ottla.broker.answer.Answer;
-import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.host.Deployment;
+import io.ottla.broker.layout.ClusterLayout;
+import io.ottla.broker.node.BrokersWord;
+import io.ottla.broker.node.BrokersWord.BrokerWord;
+import io.ottla.broker.node.DeploymentView;
 import io.ottla.broker.node.Nodes;
+import io.ottla.broker.place.BrokerName;
+import io.ottla.broker.place.Move;
+import io.ottla.broker.place.Topology;
+import io.ottla.broker.place.TopologyChange;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
-/** Describes the nodes of the deployment, and replaces a lost one. Thread-safe. */
+/** Describes the nodes of the deployment, and replaces, drains and removes them. Thread-safe. */
 public final class AdministerNodes {
-
   private final Deployment deployment;
 
   public AdministerNodes(Deployment deployment) {
@@ -19,48 +31,168 @@ public final class AdministerNodes {
   }
 
   /**
-   * Returns all nodes, by number. A deployment of one process has one node.
+   * Returns all nodes. A deployment of one process has one node.
    *
    * @param ownUrl where clients reach this process, if it is the only node
    */
-  public List<NodeDescription> all(String ownUrl) {
+  public NodeList all(String ownUrl) {
     return deployment
         .nodes()
-        .map(
-            nodes ->
-                nodes.states().stream()
+        .map(AdministerNodes::describe)
+        .orElseGet(
+            () ->
+                new NodeList(
+                    List.of(
+                        new NodeDescription(
+                            1, ownUrl, "up", true, true, true, false, "", ownBrokers())),
+                    List.of()));
+  }
+
+  private List<HostedBroker> ownBrokers() {
+    return deployment.all().stream()
+        .flatMap(
+            cluster ->
+                cluster.brokers().stream()
                     .map(
-                        node ->
-                            new NodeDescription(
-                                node.id(),
-                                node.url(),
-                                node.isUp(),
-                                node.isLeading(),
-                                node.id() == nodes.id()))
-                    .toList())
-        .orElseGet(() -> List.of(new NodeDescription(1, ownUrl, true, true, true)));
+                        broker ->
+                            new HostedBroker(
+                                cluster.name(),
+                                broker.id(),
+                                broker.sizeBytes(),
+                                cluster.places().isWhole(broker))))
+        .toList();
+  }
+
+  private static NodeList describe(Nodes nodes) {
+    DeploymentView view = nodes.view();
+    Topology topology = view.topology();
+    Map<Integer, BrokersWord> words = nodes.brokersWords();
+    List<NodeDescription> described = new ArrayList<>();
+    for (Nodes.NodeState node : nodes.states()) {
+      BrokersWord word = words.getOrDefault(node.id(), BrokersWord.NONE);
+      List<BrokerName> held =
+          view.brokers().stream().filter(name -> topology.home(name).node() == node.id()).toList();
+      List<HostedBroker> brokers =
+          held.stream()
+              .filter(name -> !name.cluster().equals(BrokerName.VOTERS))
+              .map(name -> hosted(view, name, word.broker(name, topology.home(name))))
+              .toList();
+      described.add(
+          new NodeDescription(
+              node.id(),
+              node.url(),
+              node.isUp() ? "up" : "unreachable",
+              node.isLeading(),
+              node.id() == nodes.id(),
+              held.size() > brokers.size(),
+              topology.draining().contains(node.id()),
+              word.room().zone(),
+              brokers));
+    }
+    return new NodeList(
+        described,
+        topology.moves().stream()
+            .map(move -> describe(view, move, words.getOrDefault(move.to(), BrokersWord.NONE)))
+            .toList());
+  }
+
+  private static MoveDescription describe(DeploymentView view, Move move, BrokersWord target) {
+    int percent =
+        target.cluster(move.name().cluster()).map(word -> word.copies().get(move.id())).orElse(0);
+    return new MoveDescription(
+        clusterOf(view, move.name()),
+        move.name().broker(),
+        move.from(),
+        move.to(),
+        move.isHanding() ? "handing" : "copying",
+        percent);
+  }
+
+  private static HostedBroker hosted(
+      DeploymentView view, BrokerName name, Optional<BrokerWord> word) {
+    return new HostedBroker(
+        clusterOf(view, name),
+        name.broker(),
+        word.map(BrokerWord::bytes).orElse(0L),
+        word.filter(BrokerWord::isWhole).isPresent());
+  }
+
+  private static String clusterOf(DeploymentView view, BrokerName name) {
+    return view.cluster(name.cluster()).orElseThrow().identity().name();
   }
 
   /**
    * Replaces a node that does not answer by the only one that waits to join. The new node gets the
    * lost one's brokers, which are rebuilt from those of the other nodes.
    */
-  public Answer<List<NodeDescription>> replace(int id) {
-    Optional<Nodes> nodes = deployment.nodes();
-    if (nodes.isEmpty() || !nodes.get().ids().contains(id)) {
-      return Answer.refused(
-          RefusalCode.NODE_NOT_FOUND, "this deployment has no node " + id + " to replace");
-    }
-    if (nodes.get().states().get(id - 1).isUp()) {
-      return Answer.refused(
-          RefusalCode.NODE_IN_USE,
-          "node " + id + " answers, so its place is not free: stop it first");
-    }
+  public Answer<NodeList> replace(int id) {
+    return having(id, "replace")
+        .then(
+            nodes ->
+                nodes.addressOf(id).isPresent()
+                    ? Answer.refused(
+                        RefusalCode.NODE_IN_USE,
+                        "node " + id + " answers, so its place is not free: stop it first")
+                    : agree(nodes, () -> nodes.replace(id), RefusalCode.NOT_ENOUGH_NODES));
+  }
+
+  /**
+   * Has all brokers leave a node, or ends that. Those of a node that does not answer are made again
+   * from the rest of their cells.
+   */
+  public Answer<NodeList> drain(int id, boolean drains) {
+    return having(id, "drain")
+        .then(
+            nodes -> {
+              Set<Integer> draining = nodes.view().topology().draining();
+              long left =
+                  nodes.ids().stream()
+                      .filter(other -> other != id && !draining.contains(other))
+                      .count();
+              return drains && left < ClusterLayout.CELL_BROKERS
+                  ? Answer.refused(
+                      RefusalCode.NOT_ENOUGH_NODES,
+                      "three nodes must stay, and %d would: add a node first".formatted(left))
+                  : agree(
+                      nodes,
+                      () -> nodes.change(new TopologyChange.DrainNode(id, drains)),
+                      RefusalCode.NODE_NOT_FOUND);
+            });
+  }
+
+  /** Removes a node that is drained. */
+  public Answer<NodeList> remove(int id) {
+    return having(id, "remove")
+        .then(
+            nodes ->
+                agree(
+                    nodes,
+                    () -> nodes.change(new TopologyChange.RemoveNode(id)),
+                    RefusalCode.NODE_IN_USE));
+  }
+
+  private Answer<Nodes> having(int id, String verb) {
+    return deployment
+        .nodes()
+        .filter(nodes -> nodes.ids().contains(id))
+        .map(Answer::ok)
+        .orElseGet(
+            () ->
+                Answer.refused(
+                    RefusalCode.NODE_NOT_FOUND,
+                    "this deployment has no node %d to %s".formatted(id, verb)));
+  }
+
+  private interface NodeChange {
+    void submit() throws IOException, InterruptedException;
+  }
+
+  private static Answer<NodeList> agree(Nodes nodes, NodeChange change, RefusalCode ifRefused) {
     try {
-      nodes.get().replace(id);
-      return Answer.ok(all(""));
+      change.submit();
+      return Answer.ok(describe(nodes));
     } catch (Nodes.CommandRefusedException e) {
-      return Answer.refused(Refusal.of(RefusalCode.NOT_ENOUGH_NODES, e.getMessage()));
+      return Answer.refused(ifRefused, e.getMessage());
     } catch (IOException e) {
       return Answer.refused(RefusalCode.NOT_COMMITTED, e.getMessage());
     } catch (InterruptedException e) {

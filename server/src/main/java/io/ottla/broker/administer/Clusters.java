@@ -11,7 +11,6 @@ import io.ottla.broker.host.Cluster;
 import io.ottla.broker.host.Deployment;
 import io.ottla.broker.node.BrokerControl.BrokerAction;
 import io.ottla.broker.port.KafkaPorts;
-import io.ottla.metadata.ClusterIdentity;
 import io.ottla.metadata.Names;
 import io.ottla.metadata.TopicConfig;
 import java.util.Optional;
@@ -83,8 +82,8 @@ public final class Clusters {
     if (!Names.isClusterName(request.name())) {
       return invalid("name", "name must match " + Names.CLUSTER_FORM);
     }
-    if (brokers < 1 || brokers > ClusterIdentity.MAX_BROKERS) {
-      return invalid("num_brokers", "num_brokers must be 1 to " + ClusterIdentity.MAX_BROKERS);
+    if (brokers < 1 || brokers > deployment.mostBrokers()) {
+      return invalid("num_brokers", "num_brokers must be 1 to " + deployment.mostBrokers());
     }
     Optional<Refusal> badDefault =
         TopicRules.partitionsRefusal(partitions, mostPartitions)

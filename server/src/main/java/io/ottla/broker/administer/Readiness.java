@@ -17,6 +17,8 @@ import java.util.Optional;
  * leader that appends. Thread-safe.
  */
 public final class Readiness {
+  private static final String REMOVED = "this node was removed: stop it";
+
   private final Deployment deployment;
 
   public Readiness(Deployment deployment) {
@@ -36,13 +38,16 @@ public final class Readiness {
 
   /**
    * Returns one sentence for each damaged cluster and each group that cannot append. An empty list
-   * means ready. A node that does not lead is ready if it knows the leading one, which answers all
-   * requests, and if it has all data. Then another node may be stopped.
+   * means ready. A node that does not lead is ready if it knows the leading one, and if it has all
+   * data. Then another node may be stopped.
    */
   public List<String> reasonsNotReady() {
     Optional<Nodes> nodes = deployment.nodes();
     if (nodes.filter(Nodes::isOutdated).isPresent()) {
       return List.of(Nodes.OUTDATED);
+    }
+    if (nodes.filter(Nodes::isRemoved).isPresent()) {
+      return List.of(REMOVED);
     }
     if (nodes.isPresent() && !nodes.get().isLeading()) {
       return nodes.get().leadingNode().isPresent()
@@ -96,6 +101,9 @@ public final class Readiness {
 
   private List<String> reasonsNotWhole(Nodes nodes) {
     List<String> reasons = new ArrayList<>();
+    if (nodes.isRemoved()) {
+      reasons.add(REMOVED);
+    }
     if (nodes.isReplaced()) {
       reasons.add("another node has taken this one's place");
     }
@@ -112,12 +120,18 @@ public final class Readiness {
       }
     }
     here.forEach(cluster -> reasons.addAll(reasonsNotWhole(cluster)));
+    here.stream()
+        .filter(cluster -> !cluster.knows(view -> view.identity().isPresent()))
+        .forEach(
+            cluster ->
+                reasons.add(
+                    "cluster " + cluster.name() + ": this node does not know its topics yet"));
     return reasons;
   }
 
   private static List<String> reasonsNotWhole(Cluster cluster) {
     List<String> reasons = new ArrayList<>();
-    for (Broker broker : cluster.places().here()) {
+    for (Broker broker : cluster.places().expectedHere()) {
       List<Integer> groups = cluster.places().catchingUp(broker);
       if (broker.state() != BrokerState.RUNNING) {
         String why = broker.failure().map(failure -> ": " + failure.wireReason()).orElse("");

@@ -39,16 +39,16 @@ final class TopicDescriptions {
   }
 
   /** A replica on another node. */
-  private record Elsewhere(int broker, int partition) {}
+  private record Elsewhere(int node, int partition) {}
 
   private static Map<Elsewhere, Extent> extents(
       Topic topic, Map<Integer, List<ReplicaExtent>> elsewhere) {
     Map<Elsewhere, Extent> extents = new HashMap<>();
     elsewhere.forEach(
-        (broker, all) -> {
+        (node, all) -> {
           for (ReplicaExtent held : all) {
             if (held.topicId().equals(topic.id())) {
-              extents.put(new Elsewhere(broker, held.partition()), held.extent());
+              extents.put(new Elsewhere(node, held.partition()), held.extent());
             }
           }
         });
@@ -74,7 +74,7 @@ final class TopicDescriptions {
   private static PartitionDescription partition(
       Cluster cluster, Topic topic, int partition, Map<Elsewhere, Extent> elsewhere) {
     ClusterDataGroup group = cluster.dataGroup(topic.groupOfPartition().get(partition));
-    Optional<Leadership> leadership = group.replication().leadership();
+    Optional<Leadership> leadership = group.leader();
     OptionalInt leader =
         leadership.isPresent() ? OptionalInt.of(leadership.get().brokerId()) : OptionalInt.empty();
     long startOffset = 0;
@@ -87,7 +87,11 @@ final class TopicDescriptions {
           broker
               .store(group.number())
               .flatMap(store -> store.reader().extent(topic.id(), partition))
-              .or(() -> Optional.ofNullable(elsewhere.get(new Elsewhere(broker.id(), partition))));
+              .or(
+                  () ->
+                      Optional.ofNullable(
+                          elsewhere.get(
+                              new Elsewhere(cluster.places().nodeOf(broker.id()), partition))));
       if (extent.isEmpty()) {
         continue;
       }

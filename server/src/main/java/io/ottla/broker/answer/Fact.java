@@ -1,6 +1,9 @@
 package io.ottla.broker.answer;
 
 import java.util.List;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.function.Supplier;
 
 /** A fact that a refusal states for programs. Immutable. */
 public sealed interface Fact {
@@ -34,4 +37,12 @@ public sealed interface Fact {
 
   /** The number of seconds, at least 1, after which the same request may succeed. */
   record RetryAfter(int seconds) implements Fact {}
+
+  /**
+   * Another node must answer, and nothing was done here but what this says. Clients never see it.
+   *
+   * @param node returns the node that coordinates the request's group now
+   * @param consumer the consumer that was registered for the request
+   */
+  record OfOtherNode(Supplier<OptionalInt> node, OptionalLong consumer) implements Fact {}
 }

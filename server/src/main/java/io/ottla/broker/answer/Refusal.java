@@ -113,4 +113,9 @@ public record Refusal(
   public boolean mayHaveAppended() {
     return appended.equals(Optional.of(Appended.UNKNOWN));
   }
+
+  /** Returns whether another node must answer the request. */
+  public boolean isOfOtherNode() {
+    return facts.stream().anyMatch(Fact.OfOtherNode.class::isInstance);
+  }
 }

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -199,8 +200,23 @@ public final class Accumulator implements AutoCloseable {
     return pending.await(CONTROL_PATIENCE, deadlines, () -> withdraw(pending));
   }
 
+  /**
+   * Submits commands in this term or not at all, and waits as {@link #submitAndAwait} does. If they
+   * are applied, the result is the list of their outcomes.
+   */
+  public RoundOutcome submitInTerm(long term, List<DataCommand> commands) {
+    PendingControl pending = new PendingControl(commands, OptionalLong.of(term));
+    queue.add(List.of(pending));
+    return switch (pending.await(CONTROL_PATIENCE, deadlines, () -> withdraw(pending))) {
+      case Outcome.Unknown(String detail) -> new RoundOutcome.Unknown(detail);
+      case Outcome.NotAppended(_, String detail) when pending.each().isEmpty() ->
+          new RoundOutcome.NotAppended(detail);
+      default -> new RoundOutcome.Applied(-1, pending.each());
+    };
+  }
+
   private PendingControl queue(List<? extends DataCommand> commands) {
-    PendingControl pending = new PendingControl(commands);
+    PendingControl pending = new PendingControl(commands, OptionalLong.empty());
     if (pending.sizeBytes() > limits.maxShareBytes() + AccumulatorLimits.COMMAND_OVERHEAD_BYTES) {
       throw new IllegalStateException("too many commands at once: " + commands.size());
     }

@@ -6,6 +6,7 @@ import io.ottla.broker.store.Outcome;
 import io.ottla.broker.store.Outcome.Reason;
 import java.time.Duration;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -15,11 +16,17 @@ import org.jspecify.annotations.Nullable;
 final class PendingControl extends Queued {
   private final List<DataCommand> commands;
   private final int sizeBytes;
+  private final OptionalLong term;
+  private volatile List<Outcome> each = List.of();
   private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
   private volatile long deadlineNanos;
   private volatile @Nullable Thread waiter;
 
-  PendingControl(List<? extends DataCommand> commands) {
+  /**
+   * @param term the only term in which the commands may be appended; empty for any
+   */
+  PendingControl(List<? extends DataCommand> commands, OptionalLong term) {
+    this.term = term;
     this.commands = List.copyOf(commands);
     int bytes = 0;
     for (DataCommand command : commands) {
@@ -79,15 +86,21 @@ final class PendingControl extends Queued {
   }
 
   @Override
-  boolean accepts(long term) {
-    return true;
+  boolean accepts(long now) {
+    return term.orElse(now) == now;
+  }
+
+  /** Returns the outcome of each command; none before they are applied. */
+  List<Outcome> each() {
+    return each;
   }
 
   @Override
   void applied(List<Outcome> results) {
     int from = commandIndex();
+    each = results.subList(from, from + commands.size());
     settle(
-        results.subList(from, from + commands.size()).stream()
+        each.stream()
             .filter(one -> one instanceof Outcome.NotAppended || one instanceof Outcome.Worked)
             .findFirst()
             .orElse(Outcome.DONE));

@@ -8,8 +8,9 @@ import io.ottla.broker.coordinate.LeaderWait;
 import io.ottla.broker.host.Cluster;
 import io.ottla.broker.host.Deployment;
 import io.ottla.broker.serve.DataGroup;
-import io.ottla.broker.store.LedReplica;
+import io.ottla.broker.serve.LeaderQuestion;
 import io.ottla.groups.state.Group;
+import io.ottla.groups.state.GroupTable;
 import io.ottla.metadata.Topic;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,18 +80,18 @@ public final class BackupCluster {
   private static Answer<List<Group>> namedGroups(Cluster cluster) {
     List<Group> named = new ArrayList<>();
     for (DataGroup dataGroup : cluster.dataGroups()) {
-      Optional<LedReplica> led = dataGroup.ledHere();
+      Optional<GroupTable> led = dataGroup.ask(new LeaderQuestion.ConsumerGroups());
       if (led.isEmpty()) {
         return Answer.refused(GroupRefusals.noLeader("data group " + dataGroup.number()));
       }
-      led.get().groups().groups().stream().filter(one -> !one.isOfOneAlone()).forEach(named::add);
+      led.get().groups().stream().filter(one -> !one.isOfOneAlone()).forEach(named::add);
     }
     return Answer.ok(named);
   }
 
   private Answer<ClusterBackup> open(Cluster cluster, List<Group> groups, BackupRequest request)
       throws InterruptedException {
-    if (!cluster.viewIsCurrent()) {
+    if (!cluster.provesView()) {
       return Answer.refused(
           Refusal.of(
                   RefusalCode.NOT_READY,

@@ -10,7 +10,7 @@ import io.ottla.broker.coordinate.LeaderBounds;
 import io.ottla.broker.host.Cluster;
 import io.ottla.broker.sequence.IdWindow;
 import io.ottla.broker.serve.DataGroup;
-import io.ottla.broker.store.LedReplica;
+import io.ottla.broker.serve.LeaderQuestion;
 import io.ottla.broker.store.PartitionId;
 import io.ottla.broker.store.PartitionRead;
 import io.ottla.broker.store.PartitionReader;
@@ -129,6 +129,7 @@ public final class ClusterBackup implements AutoCloseable {
       }
     }
     cluster.holds().hold(held);
+    cluster.shareHolds();
     boolean isOpen = false;
     try {
       Answer<ClusterBackup> opened =
@@ -277,9 +278,10 @@ public final class ClusterBackup implements AutoCloseable {
       Topic topic = topics.get(index);
       for (int partition = 0; partition < topic.partitions(); partition++) {
         long endOffset = heading.topics().get(index).partitions().get(partition).endOffset();
-        LedReplica leader = awaitLeader(topic.groupOfPartition().get(partition));
+        var question =
+            new LeaderQuestion.IdsBelow(new PartitionId(topic.id(), partition), endOffset);
         for (IdWindow.Snapshot piece :
-            leader.idsBelow(new PartitionId(topic.id(), partition), endOffset)) {
+            askLeader(topic.groupOfPartition().get(partition), question)) {
           writer.ids(index, partition, piece.toBytes());
           pace.took(piece.sizeBytes());
         }
@@ -287,12 +289,13 @@ public final class ClusterBackup implements AutoCloseable {
     }
   }
 
-  private LedReplica awaitLeader(int group) throws InterruptedException, GivenUpException {
+  private <T> T askLeader(int group, LeaderQuestion<T> question)
+      throws InterruptedException, GivenUpException {
     long startNanos = System.nanoTime();
     while (System.nanoTime() - startNanos < PATIENCE.toNanos()) {
-      Optional<LedReplica> leader = cluster.dataGroup(group).ledHere();
-      if (leader.isPresent()) {
-        return leader.get();
+      Optional<T> answer = cluster.dataGroup(group).ask(question);
+      if (answer.isPresent()) {
+        return answer.get();
       }
       pause(PAUSE);
     }
@@ -310,8 +313,9 @@ public final class ClusterBackup implements AutoCloseable {
                 topics.get(topic).name(), partition, ranges.get(partition).endOffset(), ""));
       }
     }
+    LogBounds bounds = LeaderBounds.now(cluster);
     for (Group group : groups) {
-      write(group, ends, new LeaderBounds(cluster), writer);
+      write(group, ends, bounds, writer);
     }
   }
 

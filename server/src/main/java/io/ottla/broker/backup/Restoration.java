@@ -126,7 +126,7 @@ final class Restoration implements BackupContent, AutoCloseable {
     String name = request.cluster().orElse(from.name());
     switch (deployment.readyCluster(Optional.of(name))) {
       case Answer.Ok<Cluster>(Cluster cluster) -> {
-        if (!cluster.viewIsCurrent()) {
+        if (!cluster.provesView()) {
           throw new RestoreRefusedException(
               Refusal.of(RefusalCode.NOT_READY, "cluster " + name + " is not ready").retrySoon());
         }
@@ -143,7 +143,7 @@ final class Restoration implements BackupContent, AutoCloseable {
             .create(
                 new Clusters.NewCluster(
                     name,
-                    OptionalInt.of(from.brokers()),
+                    OptionalInt.of(Math.min(from.brokers(), deployment.mostBrokers())),
                     Optional.empty(),
                     OptionalInt.of(from.partitions()),
                     OptionalDouble.of(from.retentionHours()),

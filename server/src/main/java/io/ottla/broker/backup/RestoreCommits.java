@@ -4,21 +4,20 @@ import io.ottla.backup.GroupCommits;
 import io.ottla.backup.GroupCommits.BackedUpCommit;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
+import io.ottla.broker.coordinate.AnyCoordinator.RestoredCommit;
 import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.host.Cluster;
-import io.ottla.groups.GroupRequest;
 import io.ottla.groups.GroupRequest.Target;
 import io.ottla.groups.decision.LogBounds;
 import io.ottla.groups.state.TopicPartition;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -63,28 +62,25 @@ final class RestoreCommits {
 
   /** Begins to commit the group's offsets in restored partitions. */
   void commit(GroupCommits group) throws RestoreRefusedException {
-    SortedMap<TopicPartition, Target> targets = new TreeMap<>();
+    List<RestoredCommit> targets = new ArrayList<>();
     for (BackedUpCommit commit : group.offsets()) {
       RestoredPartition restored =
           partitions.getOrDefault(commit.topic(), Map.of()).get(commit.partition());
       if (restored != null) {
-        targets.put(
-            restored.partition(), new Target(restored.topic(), commit.offset(), commit.metadata()));
+        targets.add(
+            new RestoredCommit(
+                restored.partition(),
+                new Target(restored.topic(), commit.offset(), commit.metadata()),
+                bounds.get(restored.partition())));
       }
     }
     if (targets.isEmpty()) {
       return;
     }
     groups.add(group.group());
-    var reset = new GroupRequest.Reset(group.group(), targets, true);
-    LogBounds known = partition -> Optional.ofNullable(bounds.get(partition));
     underWay.add(
         CompletableFuture.supplyAsync(
-            () ->
-                coordinators
-                    .of(cluster, group.group())
-                    .decide(s -> s.coordinator().reset(reset, known, s.nowMs())),
-            THREADS));
+            () -> coordinators.anywhere().restore(cluster, group.group(), targets), THREADS));
     if (underWay.size() >= MOST_UNDER_WAY) {
       await(underWay.remove());
     }

@@ -144,10 +144,7 @@ public final class Consumers {
             .of(made.cluster(), group)
             .decide(s -> s.coordinator().join(join, s.topics(), s.nowMs()))
             .then(granted -> begin(made, settings, granted.value()));
-    if (answer instanceof Answer.Refused<ConsumerMembership>) {
-      coordinators.forgetSoon(made);
-    }
-    return answer;
+    return coordinators.forgetIfRefused(made, answer);
   }
 
   /**
@@ -206,9 +203,18 @@ public final class Consumers {
               return coordinators
                   .leave(found.cluster(), member)
                   .then(_ -> ConsumerRegistration.forget(found.cluster(), consumerId))
-                  // A poll between the two may have made it a member again; from now on, no poll
-                  // can.
-                  .then(_ -> coordinators.leave(found.cluster(), member));
+                  .then(_ -> leaveAgain(found.cluster(), member));
             });
+  }
+
+  /**
+   * Removes a deleted consumer that a poll has made a member again. If another node coordinates by
+   * now, it would not find the consumer; such a member ends with its session.
+   */
+  private Answer<Done> leaveAgain(ServingCluster cluster, MemberName member) {
+    Answer<Done> left = coordinators.leave(cluster, member);
+    return left instanceof Answer.Refused<Done>(Refusal refusal) && refusal.isOfOtherNode()
+        ? Answer.ok(Done.DONE)
+        : left;
   }
 }

@@ -15,6 +15,7 @@ import io.ottla.broker.offset.OffsetsResult.PartitionProgress;
 import io.ottla.broker.poll.PollAnswers;
 import io.ottla.broker.poll.PollEvents.PollResult;
 import io.ottla.broker.serve.DataGroup;
+import io.ottla.broker.serve.LeaderQuestion;
 import io.ottla.broker.serve.Permit;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
@@ -22,7 +23,7 @@ import io.ottla.groups.GroupReply.MemberName;
 import io.ottla.groups.GroupReply.Membership;
 import io.ottla.groups.state.Group;
 import io.ottla.groups.state.GroupHeader;
-import io.ottla.groups.state.GroupView;
+import io.ottla.groups.state.GroupTable;
 import io.ottla.groups.state.Member;
 import io.ottla.groups.state.MemberClient;
 import io.ottla.metadata.Topic;
@@ -91,7 +92,7 @@ public final class DescribeConsumerGroups {
       ServingCluster cluster, Which which, Function<Group, T> describer) {
     List<Group> listed = new ArrayList<>();
     for (DataGroup dataGroup : cluster.dataGroups()) {
-      Optional<GroupView> groups = coordinators.of(cluster, dataGroup).groups();
+      Optional<GroupTable> groups = dataGroup.ask(new LeaderQuestion.ConsumerGroups());
       if (groups.isEmpty()) {
         return Answer.refused(
             GroupRefusals.noLeader("the coordinator of groups in cluster " + cluster.name()));

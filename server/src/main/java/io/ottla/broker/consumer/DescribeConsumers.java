@@ -4,18 +4,18 @@ import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.coordinate.ConsumerLookup;
 import io.ottla.broker.coordinate.ConsumerLookup.FoundConsumer;
-import io.ottla.broker.coordinate.CoordinatorRunner;
 import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.coordinate.GroupRefusals;
 import io.ottla.broker.coordinate.LeaderWait;
 import io.ottla.broker.serve.DataGroup;
+import io.ottla.broker.serve.LeaderQuestion;
 import io.ottla.broker.serve.Permit;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.groups.GroupReply.MemberName;
 import io.ottla.groups.GroupReply.Membership;
 import io.ottla.groups.state.Group;
-import io.ottla.groups.state.GroupView;
+import io.ottla.groups.state.GroupTable;
 import io.ottla.groups.state.Member;
 import io.ottla.groups.state.MemberClient;
 import java.util.ArrayList;
@@ -81,8 +81,7 @@ public final class DescribeConsumers {
   /** Returns the members of the groups that one coordinator has. */
   private Answer<List<SeenMember>> members(
       ServingCluster cluster, DataGroup dataGroup, Optional<String> wanted) {
-    CoordinatorRunner runner = coordinators.of(cluster, dataGroup);
-    Optional<GroupView> groups = runner.groups();
+    Optional<GroupTable> groups = dataGroup.ask(new LeaderQuestion.ConsumerGroups());
     if (groups.isEmpty()) {
       return Answer.refused(
           GroupRefusals.noLeader("the coordinator of groups in cluster " + cluster.name()));
@@ -94,9 +93,10 @@ public final class DescribeConsumers {
         group.members().forEach((id, one) -> members.put(new MemberName(group.name(), id), one));
       }
     }
-    return runner
-        .decide(s -> s.coordinators().lastSeenMs(members.keySet(), s.nowMs()))
-        .then(granted -> Answer.ok(seen(cluster.name(), members, granted.value())));
+    return coordinators
+        .anywhere()
+        .lastSeenMs(cluster, dataGroup, members.keySet())
+        .then(timesMs -> Answer.ok(seen(cluster.name(), members, timesMs)));
   }
 
   private static List<SeenMember> seen(
@@ -141,8 +141,7 @@ public final class DescribeConsumers {
         .of(found.cluster(), group)
         .read(group, _ -> Set.of())
         .map(seen -> Answer.ok(one(found, seen.group())))
-        .orElseGet(
-            () -> Answer.refused(GroupRefusals.noLeader("the coordinator of group " + group)));
+        .orElseGet(() -> Answer.refused(GroupRefusals.noCoordinator(found.cluster(), group)));
   }
 
   private static ConsumerDescription one(FoundConsumer found, Group group) {

@@ -1,6 +1,5 @@
 package io.ottla.broker.consumer;
 
-import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.store.PartitionReader;
 import io.ottla.broker.store.PartitionReader.Range;
@@ -27,7 +26,8 @@ public final class GroupLags {
   private static final long UNKNOWN = -1;
 
   private final ClusterView view;
-  private final List<Optional<PartitionReader>> readers = new ArrayList<>();
+  private final ServingCluster cluster;
+  private final Map<Integer, Optional<PartitionReader>> readers = new HashMap<>();
 
   /** The offsets of the partitions that were looked up, by topic. */
   private final Map<UUID, List<Optional<Range>>> ranges = new HashMap<>();
@@ -35,9 +35,7 @@ public final class GroupLags {
   /** Creates it for one moment of a cluster. */
   public GroupLags(ServingCluster cluster) {
     this.view = cluster.view();
-    for (DataGroup group : cluster.dataGroups()) {
-      readers.add(group.anyReader());
-    }
+    this.cluster = cluster;
   }
 
   /**
@@ -112,7 +110,8 @@ public final class GroupLags {
       int partition = i;
       found.add(
           readers
-              .get(topic.groupOfPartition().get(i) - 1)
+              .computeIfAbsent(
+                  topic.groupOfPartition().get(i), number -> cluster.dataGroup(number).anyReader())
               .flatMap(reader -> reader.range(topic.id(), partition)));
     }
     return found;

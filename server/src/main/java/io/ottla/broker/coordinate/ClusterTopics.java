@@ -2,9 +2,7 @@ package io.ottla.broker.coordinate;
 
 import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.serve.ServingCluster;
-import io.ottla.broker.store.PartitionReader;
 import io.ottla.groups.decision.ExistingTopics;
-import io.ottla.groups.decision.LogBounds;
 import io.ottla.groups.state.TopicPartition;
 import io.ottla.metadata.ClusterView;
 import io.ottla.metadata.Topic;
@@ -14,13 +12,13 @@ import org.jspecify.annotations.Nullable;
 
 /** The topics of a cluster, as decisions about groups see them. Immutable. */
 public final class ClusterTopics implements ExistingTopics {
-  private final ServingCluster cluster;
+
   private final ClusterView view;
   private final boolean certain;
   private final long version;
 
-  private ClusterTopics(ServingCluster cluster, ClusterView view, boolean certain, long version) {
-    this.cluster = cluster;
+  private ClusterTopics(ClusterView view, boolean certain, long version) {
+
     this.view = view;
     this.certain = certain;
     this.version = version;
@@ -40,7 +38,7 @@ public final class ClusterTopics implements ExistingTopics {
         && before.certain == certain) {
       return before;
     }
-    return new ClusterTopics(cluster, view, certain, digest(view, certain));
+    return new ClusterTopics(view, certain, digest(view, certain));
   }
 
   private static long digest(ClusterView view, boolean certain) {
@@ -82,11 +80,6 @@ public final class ClusterTopics implements ExistingTopics {
     return certain;
   }
 
-  /** Returns the extents of the partitions at their present leaders. */
-  LogBounds bounds() {
-    return new LeaderBounds(cluster);
-  }
-
   /** Returns the data group that holds the partition; empty if there is no such partition now. */
   public static Optional<DataGroup> dataGroup(ServingCluster cluster, TopicPartition partition) {
     return cluster
@@ -94,10 +87,5 @@ public final class ClusterTopics implements ExistingTopics {
         .topic(partition.topicId())
         .filter(topic -> partition.partition() < topic.partitions())
         .map(topic -> cluster.dataGroup(topic.groupOfPartition().get(partition.partition())));
-  }
-
-  /** Returns a reader of the partition at its leader; empty while it has none. */
-  public static Optional<PartitionReader> leader(ServingCluster cluster, TopicPartition partition) {
-    return dataGroup(cluster, partition).flatMap(DataGroup::leaderReader);
   }
 }

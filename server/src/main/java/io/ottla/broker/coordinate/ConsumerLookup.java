@@ -43,9 +43,14 @@ public final class ConsumerLookup {
   public Answer<FoundConsumer> find(long consumerId) {
     Optional<ServingCluster> cluster = directory.clusterOfId(consumerId);
     if (cluster.isEmpty()) {
-      return Answer.refused(notFound(consumerId));
+      boolean isCertain =
+          directory.provesClusters(Optional.empty()) && directory.clusterOfId(consumerId).isEmpty();
+      return Answer.refused(
+          isCertain
+              ? notFound(consumerId)
+              : Refusal.of(RefusalCode.NOT_READY, "this node is still catching up"));
     }
-    boolean certain = cluster.get().viewIsCurrent();
+    boolean certain = cluster.get().knows(view -> view.consumer(consumerId).isPresent());
     Optional<Consumer> consumer = cluster.get().view().consumer(consumerId);
     if (consumer.isPresent()) {
       FoundConsumer found = new FoundConsumer(cluster.get(), consumer.get(), directory.permit());
@@ -64,12 +69,9 @@ public final class ConsumerLookup {
     if (forbidden.isPresent()) {
       return Answer.refused(forbidden.get());
     }
-    Optional<LedReplica> led =
-        cluster
-            .dataGroup(GroupCoordinators.dataGroupOf(group, cluster.dataGroups().size()))
-            .ledHere();
+    Optional<LedReplica> led = GroupCoordinators.dataGroupOf(cluster, group).ledHere();
     if (led.isEmpty()) {
-      return Answer.refused(GroupRefusals.noLeader("the coordinator of group " + group));
+      return Answer.refused(GroupRefusals.noCoordinator(cluster, group));
     }
     return led.get()
         .groups()
@@ -83,7 +85,7 @@ public final class ConsumerLookup {
 
   /** Returns the topic of this name from the cluster. */
   public static Answer<Topic> topic(ServingCluster cluster, String name) {
-    boolean certain = cluster.viewIsCurrent();
+    boolean certain = cluster.knows(view -> view.topic(name).isPresent());
     Optional<Topic> topic = cluster.view().topic(name);
     if (topic.isPresent()) {
       return Answer.ok(topic.get());

@@ -95,6 +95,12 @@ public final class CoordinatorRunner {
     private final ArrayDeque<DecidedRound> rounds = new ArrayDeque<>();
     private boolean sending;
 
+    /**
+     * Positions come from earlier coordinators, or from reads here. So any later proof of a
+     * partition covers them.
+     */
+    private final long beganNanos = System.nanoTime();
+
     private Coordination(long term, Coordinators coordinators) {
       this.term = term;
       this.coordinators = coordinators;
@@ -103,10 +109,11 @@ public final class CoordinatorRunner {
 
   /** The state that a decision may use. */
   public record DecisionContext(
-      Coordinators coordinators, ClusterTopics topics, long nowMs, LongUnaryOperator ageMs) {
-    public LogBounds bounds() {
-      return topics.bounds();
-    }
+      Coordinators coordinators,
+      ClusterTopics topics,
+      LogBounds bounds,
+      long nowMs,
+      LongUnaryOperator ageMs) {
 
     /** The coordinator of Ottla's own protocol. */
     public GroupCoordinator coordinator() {
@@ -133,7 +140,13 @@ public final class CoordinatorRunner {
    */
   public <T> Answer<GrantedValue<T>> decide(Function<DecisionContext, Decision<T>> decide) {
     directory.activity().note();
-    return LeaderWait.in(cluster, () -> decideNow(decide));
+    return LeaderWait.in(
+        cluster,
+        () ->
+            dataGroup.provesLead()
+                ? decideNow(decide)
+                : Answer.refused(
+                    GroupRefusals.ofOtherNode(noLeader(), dataGroup, OptionalLong.empty())));
   }
 
   /** Returns the time until a session ends or a sweep is due; zero if that is now, or unknown. */
@@ -161,7 +174,7 @@ public final class CoordinatorRunner {
   public <T> Optional<T> look(Coordination expected, Function<GroupCoordinator, T> look) {
     directory.activity().note();
     synchronized (lock) {
-      return isCurrent(expected)
+      return isCurrent(expected) && !dataGroup.isLedElsewhere()
           ? Optional.of(look.apply(expected.coordinators.own()))
           : Optional.empty();
     }
@@ -198,7 +211,7 @@ public final class CoordinatorRunner {
   public Optional<GroupView> groups() {
     Optional<Leadership> leadership = dataGroup.replication().leadership();
     Optional<LedReplica> led = dataGroup.ledHere();
-    if (leadership.isEmpty() || led.isEmpty()) {
+    if (leadership.isEmpty() || led.isEmpty() || !dataGroup.provesLead()) {
       return Optional.empty();
     }
     if (coordinateFrom(leadership.get().term(), led.get())) {
@@ -235,7 +248,12 @@ public final class CoordinatorRunner {
       topics = ClusterTopics.of(cluster, topics);
       decision =
           decide.apply(
-              new DecisionContext(taken.coordinators, topics, clock.millis(), clock::ageMs));
+              new DecisionContext(
+                  taken.coordinators,
+                  topics,
+                  LeaderBounds.provenSince(cluster, taken.beganNanos),
+                  clock.millis(),
+                  clock::ageMs));
       awaited = enqueue(taken, decision);
       woken = taken.coordinators.classic().takeWoken();
     }

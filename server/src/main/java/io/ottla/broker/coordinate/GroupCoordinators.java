@@ -2,6 +2,7 @@ package io.ottla.broker.coordinate;
 
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Done;
+import io.ottla.broker.answer.Fact;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.coordinate.ConsumerLookup.FoundConsumer;
@@ -22,6 +23,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -69,6 +71,7 @@ public final class GroupCoordinators implements AutoCloseable {
     GroupCoordinators coordinators = new GroupCoordinators(directory, clocks);
     Loop.on(Thread.ofVirtual(), "group-sessions", coordinators::turn).start();
     coordinators.strays.start(Thread.ofVirtual());
+    coordinators.anywhere().answerOthers();
     return coordinators;
   }
 
@@ -81,8 +84,17 @@ public final class GroupCoordinators implements AutoCloseable {
     return 1 + Partitioner.ofKey(name, dataGroups);
   }
 
+  public static DataGroup dataGroupOf(ServingCluster cluster, String group) {
+    return cluster.dataGroup(dataGroupOf(group, cluster.dataGroups().size()));
+  }
+
+  /** Returns the calls to coordinators that may be on other nodes. */
+  public AnyCoordinator anywhere() {
+    return new AnyCoordinator(directory, this);
+  }
+
   public CoordinatorRunner of(ServingCluster cluster, String group) {
-    return of(cluster, cluster.dataGroup(dataGroupOf(group, cluster.dataGroups().size())));
+    return of(cluster, dataGroupOf(cluster, group));
   }
 
   public CoordinatorRunner of(ServingCluster cluster, DataGroup dataGroup) {
@@ -115,7 +127,9 @@ public final class GroupCoordinators implements AutoCloseable {
   void tick() {
     for (ServingCluster cluster : directory.clusters()) {
       for (DataGroup dataGroup : cluster.dataGroups()) {
-        if (dataGroup.replication().leadership().isPresent()) {
+        if (dataGroup.isLedElsewhere()) {
+          of(cluster, dataGroup).polls().wakeAll();
+        } else if (dataGroup.replication().leadership().isPresent()) {
           CoordinatorRunner runner = of(cluster, dataGroup);
           Thread.ofVirtual().start(() -> tick(cluster, runner));
         }
@@ -181,10 +195,25 @@ public final class GroupCoordinators implements AutoCloseable {
     leave(cluster, member);
   }
 
-  /** Deletes, in the background, a consumer whose id no client has received, and its membership. */
-  public void forgetSoon(FoundConsumer made) {
-    MemberName member = new MemberName(made.consumer().group(), made.memberId());
-    Thread.ofVirtual().name("forget-consumer").start(() -> forget(made.cluster(), member));
+  /**
+   * Returns the answer to the request that has made a consumer. After a refusal nobody knows the
+   * consumer, so it is forgotten soon. If another node must answer, that one gets it.
+   */
+  public <T> Answer<T> forgetIfRefused(FoundConsumer made, Answer<T> answer) {
+    if (answer instanceof Answer.Refused<T>(Refusal refusal)) {
+      String group = made.consumer().group();
+      if (refusal.isOfOtherNode()) {
+        return Answer.refused(
+            refusal.with(
+                new Fact.OfOtherNode(
+                    dataGroupOf(made.cluster(), group)::leadingNode,
+                    OptionalLong.of(made.consumer().id()))));
+      }
+      Thread.ofVirtual()
+          .name("forget-consumer")
+          .start(() -> forget(made.cluster(), new MemberName(group, made.memberId())));
+    }
+    return answer;
   }
 
   /** Removes the member from its group. Succeeds also if it never joined or has already left. */

@@ -3,10 +3,13 @@ package io.ottla.broker.coordinate;
 import io.ottla.broker.answer.Fact;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
+import io.ottla.broker.serve.DataGroup;
+import io.ottla.broker.serve.ServingCluster;
 import io.ottla.groups.decision.GroupRefusal;
 import io.ottla.groups.state.TopicPartition;
 import io.ottla.metadata.ClusterView;
 import io.ottla.metadata.Topic;
+import java.util.OptionalLong;
 
 /** Translates the refusals of a coordinator into refusals of use cases. */
 public final class GroupRefusals {
@@ -74,5 +77,22 @@ public final class GroupRefusals {
   public static String name(TopicPartition partition, ClusterView view) {
     String topic = view.topic(partition.topicId()).map(Topic::name).orElse("(deleted)");
     return "partition " + partition.partition() + " of topic " + topic;
+  }
+
+  /**
+   * Returns the refusal for a group that this process does not coordinate. It names the node that
+   * does.
+   */
+  public static Refusal noCoordinator(ServingCluster cluster, String group) {
+    return ofOtherNode(
+        noLeader("the coordinator of group " + group),
+        GroupCoordinators.dataGroupOf(cluster, group),
+        OptionalLong.empty());
+  }
+
+  static Refusal ofOtherNode(Refusal refusal, DataGroup coordinator, OptionalLong consumer) {
+    return coordinator.isLedElsewhere()
+        ? refusal.with(new Fact.OfOtherNode(coordinator::leadingNode, consumer))
+        : refusal;
   }
 }

@@ -1,30 +1,67 @@
 package io.ottla.broker.coordinate;
 
+import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.serve.ServingCluster;
+import io.ottla.broker.store.PartitionReader;
 import io.ottla.groups.decision.LogBounds;
 import io.ottla.groups.state.TopicPartition;
+import java.util.Collection;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Function;
 
 /** The offsets and leader epochs of a cluster's partitions, at their present leaders. Immutable. */
-public record LeaderBounds(ServingCluster cluster) implements LogBounds {
+public record LeaderBounds(
+    ServingCluster cluster, Function<DataGroup, Optional<PartitionReader>> leaders)
+    implements LogBounds {
+  /** Returns bounds with all that was acked before this call. They may wait for other nodes. */
+  public static LeaderBounds now(ServingCluster cluster) {
+    long nowNanos = System.nanoTime();
+    return new LeaderBounds(cluster, group -> group.leaderReader(nowNanos));
+  }
+
+  /**
+   * Returns bounds that never wait, for decisions under a lock. A partition has none until its
+   * leader is proven since this {@link System#nanoTime}.
+   */
+  static LeaderBounds provenSince(ServingCluster cluster, long sinceNanos) {
+    return new LeaderBounds(cluster, group -> group.provenReader(sinceNanos));
+  }
+
+  /**
+   * Returns such bounds for offsets that a client names, after it has waited for the proofs of
+   * these partitions.
+   */
+  public static LeaderBounds proven(ServingCluster cluster, Collection<TopicPartition> partitions) {
+    long nowNanos = System.nanoTime();
+    partitions.stream()
+        .flatMap(one -> ClusterTopics.dataGroup(cluster, one).stream())
+        .distinct()
+        .forEach(group -> group.leaderReader(nowNanos));
+    return provenSince(cluster, nowNanos);
+  }
+
+  public Optional<PartitionReader> leader(TopicPartition partition) {
+    return ClusterTopics.dataGroup(cluster, partition).flatMap(leaders);
+  }
+
   @Override
   public Optional<Bounds> of(TopicPartition partition) {
-    return ClusterTopics.leader(cluster, partition)
+    return leader(partition)
         .flatMap(reader -> reader.range(partition.topicId(), partition.partition()))
         .map(range -> new Bounds(range.startOffset(), range.endOffset()));
   }
 
   @Override
   public int epochBefore(TopicPartition partition, long offset) {
-    return ClusterTopics.leader(cluster, partition)
+    return leader(partition)
         .map(reader -> reader.epochBefore(partition.topicId(), partition.partition(), offset))
         .orElse(UNKNOWN_EPOCH);
   }
 
   @Override
   public OptionalLong endOfEpoch(TopicPartition partition, int leaderEpoch) {
-    return ClusterTopics.leader(cluster, partition)
+    return leader(partition)
         .flatMap(r -> r.endOfEpoch(partition.topicId(), partition.partition(), leaderEpoch))
         .map(end -> OptionalLong.of(end.endOffset()))
         .orElse(OptionalLong.empty());

@@ -15,7 +15,8 @@ import java.util.function.Supplier;
 
 /**
  * Repeats a request while its answer is that there is no leader. Such a request had no effect, and
- * a new leader comes within a second or two. Stateless.
+ * a new leader comes within a second or two. A request that another node must answer is not
+ * repeated. Stateless.
  */
 public final class LeaderWait {
   /** The longest wait: longer than an election, but shorter than clients wait for an answer. */
@@ -101,6 +102,8 @@ public final class LeaderWait {
   }
 
   private static boolean isRefused(Answer<?> answer, RefusalCode code) {
-    return answer instanceof Answer.Refused<?>(Refusal refusal) && refusal.code() == code;
+    return answer instanceof Answer.Refused<?>(Refusal refusal)
+        && refusal.code() == code
+        && !refusal.isOfOtherNode();
   }
 }

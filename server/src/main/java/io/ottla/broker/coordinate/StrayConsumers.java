@@ -3,8 +3,6 @@ package io.ottla.broker.coordinate;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.serve.ServingCluster;
-import io.ottla.broker.store.LedReplica;
-import io.ottla.groups.state.GroupView;
 import io.ottla.metadata.Consumer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,19 +25,15 @@ final class StrayConsumers {
 
   private StrayConsumers() {}
 
-  /** Checks a cluster's consumers once. None is deleted while a data group has no leader. */
+  /** Checks a cluster's consumers once. Only those count whose coordinator is in this process. */
   static void forget(ServingCluster cluster, LongUnaryOperator ageMs) {
-    List<GroupView> groups = new ArrayList<>();
-    for (DataGroup dataGroup : cluster.dataGroups()) {
-      dataGroup.ledHere().map(LedReplica::groups).ifPresent(groups::add);
-    }
-    if (!cluster.viewIsCurrent() || groups.size() < cluster.dataGroups().size()) {
+    if (!cluster.viewIsCurrent()) {
       return;
     }
     List<Long> strays = new ArrayList<>();
     for (Consumer consumer : cluster.view().consumers()) {
       boolean isOld = ageMs.applyAsLong(consumer.createdAtMs()) > AGE.toMillis();
-      if (isOld && strays.size() < MOST_AT_ONCE && !isMember(groups, consumer)) {
+      if (isOld && strays.size() < MOST_AT_ONCE && isStray(cluster, consumer)) {
         strays.add(consumer.id());
       }
     }
@@ -51,12 +45,17 @@ final class StrayConsumers {
     }
   }
 
-  private static boolean isMember(List<GroupView> groups, Consumer consumer) {
-    int dataGroup = GroupCoordinators.dataGroupOf(consumer.group(), groups.size());
-    return groups
-        .get(dataGroup - 1)
-        .group(consumer.group())
-        .flatMap(group -> group.member(Long.toString(consumer.id())))
-        .isPresent();
+  private static boolean isStray(ServingCluster cluster, Consumer consumer) {
+    DataGroup dataGroup = GroupCoordinators.dataGroupOf(cluster, consumer.group());
+    return dataGroup
+            .ledHere()
+            .filter(
+                led ->
+                    led.groups()
+                        .group(consumer.group())
+                        .flatMap(group -> group.member(Long.toString(consumer.id())))
+                        .isEmpty())
+            .isPresent()
+        && dataGroup.provesLead();
   }
 }

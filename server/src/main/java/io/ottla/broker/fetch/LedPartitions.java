@@ -4,6 +4,7 @@ import io.ottla.broker.fetch.Absence.AbsenceReason;
 import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.serve.Permit;
 import io.ottla.broker.serve.ServingCluster;
+import io.ottla.broker.store.LedReplica;
 import io.ottla.broker.store.PartitionId;
 import io.ottla.broker.store.PartitionReader;
 import io.ottla.metadata.Topic;
@@ -55,7 +56,7 @@ record LedPartitions(ServingCluster cluster, int brokerId, Permit permit) {
 
   /** Answers for a partition that was not in the view, which may have got it in the meantime. */
   private PartitionLead missing(AskedPartition asked) {
-    if (!cluster.viewIsCurrent()) {
+    if (!cluster.provesView()) {
       return elsewhere(AbsenceReason.NOT_LEADER);
     }
     Optional<Topic> found = topic(asked);
@@ -83,7 +84,9 @@ record LedPartitions(ServingCluster cluster, int brokerId, Permit permit) {
       return new PartitionLead.Elsewhere(new Absence(reason, leader));
     }
     Optional<PartitionReader> reader =
-        leader.get().brokerId() == brokerId ? group.leaderReader() : Optional.empty();
+        leader.get().brokerId() == brokerId
+            ? group.ledHere().map(LedReplica::reader)
+            : Optional.empty();
     return reader.isPresent()
         ? new PartitionLead.Here(
             new PartitionId(topic.id(), asked.partition()), reader.get(), epoch)

@@ -51,6 +51,7 @@ public final class PartitionTail implements AutoCloseable {
   private final BatchReader batches;
   private final DataGroup dataGroup;
   private final Waiter waiter;
+  private final long openedNanos = System.nanoTime();
 
   /** The offset at which the next read begins. Empty until a replica has looked up the start. */
   private OptionalLong nextOffset;
@@ -133,7 +134,7 @@ public final class PartitionTail implements AutoCloseable {
           return answer.get();
         }
         waiter.await(leftNanos);
-      } else if (source().isEmpty() || waitedNanos >= PATIENCE_NANOS) {
+      } else if ((!cluster.isSpread() && source().isEmpty()) || waitedNanos >= PATIENCE_NANOS) {
         return Answer.refused(
             GroupRefusals.noLeader(
                 "partition " + request.partition() + " of topic " + topic.name()));
@@ -173,7 +174,7 @@ public final class PartitionTail implements AutoCloseable {
 
   private Optional<TailSource> source() {
     return dataGroup
-        .leaderReader()
+        .leaderReader(openedNanos)
         .map(reader -> new TailSource(reader, true))
         .or(() -> dataGroup.mostRecentReader().map(reader -> new TailSource(reader, false)));
   }

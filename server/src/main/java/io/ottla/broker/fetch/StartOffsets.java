@@ -1,8 +1,8 @@
 package io.ottla.broker.fetch;
 
 import io.ottla.broker.answer.Answer;
-import io.ottla.broker.coordinate.ClusterTopics;
 import io.ottla.broker.coordinate.GroupRefusals;
+import io.ottla.broker.coordinate.LeaderBounds;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.store.OffsetLookup;
 import io.ottla.broker.store.PartitionReader;
@@ -42,9 +42,10 @@ public final class StartOffsets {
   public static Answer<Map<TopicPartition, Long>> find(
       ServingCluster cluster, Map<TopicPartition, StartFrom> starts) {
     Map<TopicPartition, Long> offsets = new HashMap<>();
+    LeaderBounds leaders = LeaderBounds.now(cluster);
     for (Map.Entry<TopicPartition, StartFrom> start : starts.entrySet()) {
       TopicPartition partition = start.getKey();
-      Optional<PartitionReader> leader = ClusterTopics.leader(cluster, partition);
+      Optional<PartitionReader> leader = leaders.leader(partition);
       OptionalLong offset =
           leader.isEmpty()
               ? OptionalLong.empty()

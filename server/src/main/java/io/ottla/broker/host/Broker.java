@@ -3,6 +3,7 @@ package io.ottla.broker.host;
 import io.ottla.broker.identity.HomeRefusedException;
 import io.ottla.broker.space.Shortage;
 import io.ottla.broker.store.PartitionDirectories;
+import io.ottla.broker.store.PartitionReplica;
 import io.ottla.broker.store.PartitionStore;
 import io.ottla.catalog.Catalog;
 import io.ottla.disk.Disk;
@@ -138,6 +139,14 @@ public final class Broker {
   public Collection<PartitionStore> stores() {
     Running now = running;
     return now == null ? List.of() : now.stores().values();
+  }
+
+  /** Returns the size of all its partitions; 0 while the broker does not run. */
+  public long sizeBytes() {
+    return stores().stream()
+        .flatMap(store -> store.partitions().stream())
+        .mapToLong(PartitionReplica::sizeBytes)
+        .sum();
   }
 
   /** Returns whether the last start found no directory, and too few brokers to rebuild it from. */

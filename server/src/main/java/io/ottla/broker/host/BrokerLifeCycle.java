@@ -5,14 +5,17 @@ import io.ottla.broker.node.BrokerControl.BrokerAction;
 import io.ottla.replication.network.ClusterNetwork;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,18 +26,18 @@ import org.slf4j.LoggerFactory;
 final class BrokerLifeCycle implements Executor {
   private static final Logger LOG = LoggerFactory.getLogger(BrokerLifeCycle.class);
 
-  private final List<Broker> brokers;
+  private final List<Broker> brokers = new CopyOnWriteArrayList<>();
   private final ClusterNetwork network;
   private final Runnable onChange;
   private final ExecutorService thread;
 
   /**
-   * Creates the life cycle of these brokers.
+   * Creates a life cycle without brokers.
    *
    * @param onChange called after a failed broker was closed
    */
-  BrokerLifeCycle(String cluster, List<Broker> brokers, ClusterNetwork network, Runnable onChange) {
-    this.brokers = brokers;
+  BrokerLifeCycle(String cluster, ClusterNetwork network, Runnable onChange) {
+
     this.network = network;
     this.onChange = onChange;
     this.thread =
@@ -52,10 +55,33 @@ final class BrokerLifeCycle implements Executor {
     CompletableFuture.runAsync(step, thread).join();
   }
 
-  /** Starts all brokers in parallel. Those that cannot start have failed or wait. */
-  void startAll() {
-    network.expectStarts(brokers.stream().map(Broker::id).toList());
-    await(() -> forEach("start-broker-", this::start));
+  /**
+   * Starts those of these brokers that are new in this process, in parallel. Those that cannot
+   * start have failed or wait.
+   */
+  void admit(List<Broker> wanted) {
+    await(
+        () -> {
+          List<Broker> come = wanted.stream().filter(broker -> !brokers.contains(broker)).toList();
+          network.expectStarts(come.stream().map(Broker::id).toList());
+          brokers.addAll(come);
+          forEach(come, "start-broker-", this::start);
+        });
+  }
+
+  /** Stops the brokers that leave this process. Nothing but {@link #admit} starts them again. */
+  void dismiss(Predicate<Broker> leaves) {
+    await(
+        () -> {
+          List<Broker> going = brokers.stream().filter(leaves).toList();
+          going.forEach(Broker::stop);
+          brokers.removeAll(going);
+        });
+  }
+
+  /** Returns the brokers of this process. The list changes as they come and go. */
+  List<Broker> brokers() {
+    return Collections.unmodifiableList(brokers);
   }
 
   private void start(Broker broker) {
@@ -70,11 +96,6 @@ final class BrokerLifeCycle implements Executor {
     }
   }
 
-  /** Returns whether all brokers run. */
-  boolean allRun() {
-    return brokers.stream().allMatch(broker -> broker.state() == BrokerState.RUNNING);
-  }
-
   /** Stops or starts a broker. Returns why that is not possible; empty if it is done. */
   String control(Broker broker, BrokerAction action) {
     AtomicReference<String> refusal = new AtomicReference<>("");
@@ -83,7 +104,9 @@ final class BrokerLifeCycle implements Executor {
           switch (action) {
             case STOP -> broker.stop();
             case CRASH -> broker.crash();
-            case START -> refusal.set(broker.startByHand());
+            case START ->
+                refusal.set(
+                    brokers.contains(broker) ? broker.startByHand() : "the broker is moving");
           }
         });
     return refusal.get();
@@ -115,6 +138,7 @@ final class BrokerLifeCycle implements Executor {
       await(
           () ->
               forEach(
+                  brokers,
                   "stop-broker-",
                   broker -> {
                     if (handsOver) {
@@ -131,8 +155,8 @@ final class BrokerLifeCycle implements Executor {
     return thread.isShutdown();
   }
 
-  /** Does something with all brokers in parallel, each on a thread of its own, and waits. */
-  private void forEach(String threadName, Consumer<Broker> step) {
+  /** Does something with these brokers in parallel, each on a thread of its own, and waits. */
+  private static void forEach(List<Broker> brokers, String threadName, Consumer<Broker> step) {
     List<Thread> threads = new ArrayList<>();
     for (Broker broker : brokers) {
       threads.add(

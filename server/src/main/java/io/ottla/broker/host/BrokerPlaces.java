@@ -2,10 +2,16 @@ package io.ottla.broker.host;
 
 import io.ottla.broker.layout.ClusterLayout;
 import io.ottla.broker.node.BrokerControl.BrokerAction;
+import io.ottla.broker.node.BrokersWord;
+import io.ottla.broker.node.BrokersWord.BrokerWord;
+import io.ottla.broker.node.BrokersWord.ClusterWord;
 import io.ottla.broker.node.NodeAddress;
-import io.ottla.broker.node.NodeLinks;
 import io.ottla.broker.node.Nodes;
 import io.ottla.broker.node.PartitionExtents.ReplicaExtent;
+import io.ottla.broker.place.BrokerName;
+import io.ottla.broker.place.HomeNode;
+import io.ottla.broker.place.Move;
+import io.ottla.broker.place.Topology;
 import io.ottla.broker.port.Advertised;
 import io.ottla.broker.port.KafkaPorts;
 import io.ottla.broker.port.ServerAddress;
@@ -16,7 +22,6 @@ import io.ottla.broker.store.PartitionStore;
 import io.ottla.broker.store.SegmentSource;
 import io.ottla.replication.group.GroupSpec;
 import io.ottla.replication.group.ReplicaStatus;
-import io.ottla.replication.group.ReplicationGroup.Leadership;
 import io.ottla.replication.network.ClusterNetwork;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,16 +35,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Knows where each broker of a cluster runs, and asks it there. In a deployment of one node, all
- * brokers run in this process. Otherwise, one does. Thread-safe.
+ * brokers run in this process. Otherwise, those do whose home is this node. Thread-safe.
  */
 public final class BrokerPlaces implements Entrances {
   /** The longest wait for ports, which are opened within a tenth of a second. */
   private static final Duration OPENING_LIMIT = Duration.ofSeconds(2);
 
+  private final Cluster cluster;
   private final UUID clusterId;
   private final List<Broker> brokers;
   private final List<Broker> here;
@@ -47,9 +52,6 @@ public final class BrokerPlaces implements Entrances {
   private final Optional<Nodes> nodes;
   private final ServerAddress own;
   private final KafkaPorts kafkaPorts;
-
-  /** The links to the brokers of other nodes; null while there are none. */
-  private volatile @Nullable NodeLinks links;
 
   /**
    * Creates the places of a cluster's brokers.
@@ -59,40 +61,41 @@ public final class BrokerPlaces implements Entrances {
    * @param kafkaPort the choice of ports for Kafka's clients, as {@link KafkaPorts} has it
    */
   BrokerPlaces(
-      UUID clusterId,
-      List<Broker> brokers,
+      Cluster cluster,
+      List<Broker> here,
       ClusterNetwork network,
       Optional<Nodes> nodes,
       ServerAddress own,
       int kafkaPort) {
-    this.clusterId = clusterId;
-    this.brokers = brokers;
+    this.cluster = cluster;
+    this.clusterId = cluster.id();
+    this.brokers = cluster.brokers();
     this.network = network;
     this.nodes = nodes;
     this.own = own;
     this.kafkaPorts = new KafkaPorts(own.kafka(), kafkaPort);
-    this.here = brokers.stream().filter(this::isHere).toList();
-  }
-
-  /** Connects the broker here with those of the other nodes. The leading node's broker leads. */
-  void connect() {
-    if (nodes.isPresent()) {
-      Nodes all = nodes.get();
-      network.leadAllBy(() -> all.leadingNode().orElse(0));
-      links = all.connect(network);
-    }
-  }
-
-  void disconnect() {
-    NodeLinks now = links;
-    if (now != null) {
-      nodes.orElseThrow().disconnect(now);
-    }
+    this.here = here;
   }
 
   /** Returns the brokers that run in this process. */
   public List<Broker> here() {
     return here;
+  }
+
+  /**
+   * Returns the brokers that should run in this process. One that is being handed over should not.
+   */
+  public List<Broker> expectedHere() {
+    Topology topology = nodes.map(all -> all.view().topology()).orElse(Topology.FOUNDED);
+    return brokers.stream()
+        .filter(this::isHere)
+        .filter(
+            broker ->
+                topology
+                    .moveOf(new BrokerName(clusterId, broker.id()))
+                    .filter(Move::isHanding)
+                    .isEmpty())
+        .toList();
   }
 
   /** Returns which failures the cluster survives with its brokers in these places, for a person. */
@@ -113,7 +116,29 @@ public final class BrokerPlaces implements Entrances {
 
   /** Returns whether a broker runs in this process. */
   public boolean isHere(Broker broker) {
-    return nodes.isEmpty() || nodes.get().id() == broker.id();
+    return nodes.isEmpty() || nodes.get().id() == nodeOf(broker.id());
+  }
+
+  /** Returns the node that is a broker's home; 1 in a process that is alone. */
+  public int nodeOf(int broker) {
+    return nodes
+        .map(all -> all.view().topology().home(new BrokerName(clusterId, broker)).node())
+        .orElse(1);
+  }
+
+  private Optional<BrokerWord> wordOf(Broker broker) {
+    Nodes all = nodes.orElseThrow();
+    BrokerName name = new BrokerName(clusterId, broker.id());
+    HomeNode home = all.view().topology().home(name);
+    return Optional.ofNullable(all.brokersWords().get(home.node()))
+        .flatMap(word -> word.broker(name, home));
+  }
+
+  /** Returns whether a broker runs and has everything, wherever it is. */
+  public boolean isWhole(Broker broker) {
+    return isHere(broker)
+        ? broker.state() == BrokerState.RUNNING && catchingUp(broker).isEmpty()
+        : wordOf(broker).filter(BrokerWord::isWhole).isPresent();
   }
 
   /** Returns the state of a broker, wherever it runs. */
@@ -121,10 +146,10 @@ public final class BrokerPlaces implements Entrances {
     if (isHere(broker)) {
       return broker.state();
     }
-    if (network.broker(broker.id()).filter(link -> link.status(0).running()).isPresent()) {
+    if (wordOf(broker).filter(BrokerWord::runs).isPresent()) {
       return BrokerState.RUNNING;
     }
-    boolean isNodeUp = nodes.flatMap(all -> all.addressOf(broker.id())).isPresent();
+    boolean isNodeUp = nodes.flatMap(all -> all.addressOf(nodeOf(broker.id()))).isPresent();
     return isNodeUp ? BrokerState.STOPPED : BrokerState.UNREACHABLE;
   }
 
@@ -145,18 +170,12 @@ public final class BrokerPlaces implements Entrances {
     return status.running() && status.upToDate();
   }
 
-  /** Returns whether a broker of another node leads a group, as far as is known here. */
-  public boolean isLedElsewhere(int group) {
-    return nodes.isPresent()
-        && network.knownLeader(group).stream().anyMatch(leader -> leader != nodes.get().id());
-  }
-
   /** Returns the address at which clients reach a broker now. */
   public NodeAddress addressOf(Broker broker) {
     return isHere(broker)
         ? new NodeAddress(own.host(), own.port())
         : nodes
-            .flatMap(all -> all.addressOf(broker.id()))
+            .flatMap(all -> all.addressOf(nodeOf(broker.id())))
             .orElseGet(() -> new NodeAddress(broker.identity().host(), broker.identity().port()));
   }
 
@@ -167,11 +186,14 @@ public final class BrokerPlaces implements Entrances {
 
   @Override
   public int shownAs(int broker) {
-    return kafkaPorts.isOneForAll(here.size()) ? here.getFirst().id() : broker;
+    return nodes.isPresent() || kafkaPorts.isOneForAll(brokers.size()) ? nodeOf(broker) : broker;
   }
 
   @Override
   public List<Integer> runningHere() {
+    if (nodes.isPresent()) {
+      return List.of(nodes.get().id());
+    }
     return here.stream()
         .filter(broker -> broker.state() == BrokerState.RUNNING)
         .map(broker -> shownAs(broker.id()))
@@ -189,26 +211,40 @@ public final class BrokerPlaces implements Entrances {
 
   @Override
   public List<BrokerEndpoint> endpoints() {
+    if (nodes.isPresent()) {
+      Map<Integer, BrokersWord> words = nodes.get().brokersWords();
+      return nodes.get().ids().stream().map(node -> endpointOfNode(node, words)).toList();
+    }
     return brokers.stream().map(this::endpointOf).distinct().toList();
   }
 
   /** Returns a broker as Kafka's clients find it. */
   public BrokerEndpoint endpointOf(Broker broker) {
     int id = shownAs(broker.id());
-    if (isHere(broker)) {
-      Advertised told = kafkaPorts.advertised(id - here.getFirst().id());
-      OptionalInt open = kafkaPorts.portOf(id);
-      return new BrokerEndpoint(
-          id,
-          runningHere().contains(id),
-          told.host(),
-          open.isPresent() && told.port().isPresent() ? told.port() : open);
-    }
-    boolean isRunning = stateOf(broker) == BrokerState.RUNNING;
     return nodes
-        .flatMap(all -> all.kafkaAddressOf(id, clusterId))
-        .map(there -> new BrokerEndpoint(id, isRunning, there.host(), OptionalInt.of(there.port())))
-        .orElseGet(() -> new BrokerEndpoint(id, isRunning, "", OptionalInt.empty()));
+        .map(all -> endpointOfNode(id, all.brokersWords()))
+        .orElseGet(() -> endpointHere(id));
+  }
+
+  BrokerEndpoint endpointHere(int id) {
+    Advertised told = kafkaPorts.advertised(nodes.isPresent() ? 0 : id - 1);
+    OptionalInt open = kafkaPorts.portOf(id);
+    return new BrokerEndpoint(
+        id,
+        runningHere().contains(id),
+        told.host(),
+        open.isPresent() && told.port().isPresent() ? told.port() : open);
+  }
+
+  private BrokerEndpoint endpointOfNode(int node, Map<Integer, BrokersWord> words) {
+    return node == nodes.orElseThrow().id()
+        ? endpointHere(node)
+        : Optional.ofNullable(words.get(node))
+            .flatMap(word -> word.cluster(clusterId))
+            .flatMap(ClusterWord::kafka)
+            .map(
+                there -> new BrokerEndpoint(node, true, there.host(), OptionalInt.of(there.port())))
+            .orElseGet(() -> new BrokerEndpoint(node, false, "", OptionalInt.empty()));
   }
 
   /**
@@ -228,11 +264,14 @@ public final class BrokerPlaces implements Entrances {
 
   @Override
   public OptionalInt knownLeader(int group) {
-    Optional<Leadership> here = network.group(group).leadership();
-    if (here.isPresent()) {
-      return OptionalInt.of(shownAs(here.get().brokerId()));
-    }
-    return nodes.isPresent() ? network.knownLeader(group) : OptionalInt.empty();
+    return cluster.group(group).leadership().stream()
+        .mapToInt(leader -> shownAs(leader.brokerId()))
+        .findAny();
+  }
+
+  @Override
+  public OptionalInt controller() {
+    return nodes.map(Nodes::leadingNode).orElseGet(() -> knownLeader(0));
   }
 
   /** Waits until Kafka's clients can connect to the brokers here, or until it is known why not. */
@@ -242,7 +281,10 @@ public final class BrokerPlaces implements Entrances {
 
   /** Stops or starts a broker of another node. Returns why that failed; empty if it is done. */
   String controlElsewhere(Broker broker, BrokerAction action) {
-    return nodes.orElseThrow().brokers().control(broker.id(), clusterId, action);
+    return nodes
+        .orElseThrow()
+        .brokers()
+        .control(nodeOf(broker.id()), clusterId, broker.id(), action);
   }
 
   /**
@@ -252,12 +294,12 @@ public final class BrokerPlaces implements Entrances {
   public Optional<SegmentSource> replicaOf(Broker broker, int group) {
     return isHere(broker)
         ? broker.store(group).map(PartitionStore::reader)
-        : Optional.of(nodes.orElseThrow().brokers().replica(broker.id(), clusterId, group));
+        : Optional.of(nodes.orElseThrow().brokers().replica(nodeOf(broker.id()), clusterId, group));
   }
 
   /** Returns the other replicas of a data group, wherever they are. Used for repairs. */
   List<SegmentSource> besides(int group, PartitionStore asking) {
-    return brokers.stream()
+    return cluster.dataGroup(group).replicas().stream()
         .flatMap(broker -> replicaOf(broker, group).stream())
         .filter(replica -> !replica.equals(asking.reader()))
         .toList();
@@ -283,21 +325,22 @@ public final class BrokerPlaces implements Entrances {
   }
 
   /**
-   * Returns what the brokers of other nodes hold of a topic, or of all topics, by broker. Nodes
-   * that do not answer are left out.
+   * Returns what the brokers of other nodes hold of a topic, or of all topics, by node. Nodes that
+   * do not answer are left out.
    */
   public Map<Integer, List<ReplicaExtent>> heldElsewhere(Optional<UUID> topicId) {
     Map<Integer, List<ReplicaExtent>> held = new ConcurrentHashMap<>();
     if (nodes.isPresent()) {
       Nodes all = nodes.get();
       try (ExecutorService each = Executors.newVirtualThreadPerTaskExecutor()) {
-        for (Broker broker : brokers) {
-          if (!isHere(broker)) {
-            each.execute(
-                () ->
-                    held.put(broker.id(), all.brokers().extents(broker.id(), clusterId, topicId)));
-          }
-        }
+        brokers.stream()
+            .filter(broker -> !isHere(broker))
+            .map(broker -> nodeOf(broker.id()))
+            .distinct()
+            .forEach(
+                node ->
+                    each.execute(
+                        () -> held.put(node, all.brokers().extents(node, clusterId, topicId))));
       }
     }
     return held;

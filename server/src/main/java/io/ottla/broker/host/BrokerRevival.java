@@ -100,7 +100,7 @@ final class BrokerRevival {
   private boolean isCauseGone(Broker broker) {
     if (broker.lacksHome()) {
       // A node learns only after its start that the other nodes' brokers have their directories.
-      return brokers.size() == 1 && isDispensable(broker);
+      return brokers.size() < groups.size() - 1 && isDispensable(broker);
     }
     return broker
         .failure()

@@ -2,11 +2,14 @@ package io.ottla.broker.host;
 
 import io.ottla.broker.space.Ballast;
 import io.ottla.broker.space.SpaceWatch;
+import io.ottla.disk.Disk;
 import io.ottla.loop.Activity;
 import io.ottla.loop.RecurringTask;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -28,7 +31,8 @@ final class BrokerWatch implements AutoCloseable {
 
   private final SpaceWatch space;
   private final List<Broker> brokers;
-  private final List<Ballast> ballasts;
+  private final Disk disk;
+  private final Map<Broker, Ballast> ballasts = new HashMap<>();
   private final BrokerRevival revival;
   private final Executor lifeCycle;
   private final Runnable onChange;
@@ -55,8 +59,7 @@ final class BrokerWatch implements AutoCloseable {
     this.space = space;
     this.activity = context.activity();
     this.brokers = brokers;
-    this.ballasts =
-        brokers.stream().map(broker -> new Ballast(context.disk(), broker.directory())).toList();
+    this.disk = context.disk();
     this.revival = revival;
     this.lifeCycle = lifeCycle;
     this.onChange = onChange;
@@ -68,11 +71,13 @@ final class BrokerWatch implements AutoCloseable {
   }
 
   private void look() {
-    space.look();
-    for (int i = 0; i < ballasts.size(); i++) {
-      Broker broker = brokers.get(i);
+    space.look(id -> brokers.stream().anyMatch(broker -> broker.id() == id));
+    ballasts.keySet().retainAll(brokers);
+    for (Broker broker : brokers) {
       boolean runs = broker.state() == BrokerState.RUNNING;
-      ballasts.get(i).tend(space.of(broker.id()), runs);
+      ballasts
+          .computeIfAbsent(broker, _ -> new Ballast(disk, broker.directory()))
+          .tend(space.of(broker.id()), runs);
     }
     if (isSomethingDue() && queued.compareAndSet(false, true)) {
       activity.note();

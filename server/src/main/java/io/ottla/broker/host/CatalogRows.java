@@ -55,9 +55,14 @@ final class CatalogRows {
     List<OffsetCommitmentRow> commits = new ArrayList<>();
     for (ClusterDataGroup dataGroup : cluster.dataGroups()) {
       Optional<GroupView> groups =
-          dataGroup.ledHere().map(LedReplica::groups).or(() -> anyGroups(dataGroup));
+          dataGroup.ledHere().<GroupView>map(LedReplica::groups).or(() -> anyGroups(dataGroup));
       for (Group group : groups.map(GroupView::groups).orElse(List.of())) {
-        addGroup(view, new LeaderBounds(cluster), group, groupRows, commits);
+        addGroup(
+            view,
+            new LeaderBounds(cluster, one -> one.ledHere().map(LedReplica::reader)),
+            group,
+            groupRows,
+            commits);
       }
     }
     return new CatalogSnapshot(
@@ -125,7 +130,7 @@ final class CatalogRows {
 
   private static PartitionRow partition(Cluster cluster, Topic topic, int partition) {
     ClusterDataGroup group = cluster.dataGroup(topic.groupOfPartition().get(partition));
-    var leadership = group.replication().leadership();
+    var leadership = group.leader();
     return new PartitionRow(
         topic.id(),
         partition,

@@ -84,7 +84,7 @@ final class ClientMemory implements GroupRoom {
   Answer<MetadataResult> submit(
       ServingCluster cluster, MetadataCommand command, Supplier<Answer<MetadataResult>> submit) {
     AddedPartitions growth = AddedPartitions.of(cluster, command);
-    long replicas = growth.partitions() * replicationFactor(cluster);
+    long replicas = replicasOf(cluster, growth.partitions());
     long underWay = replicasUnderWay.addAndGet(replicas);
     try {
       Optional<Refusal> refusal =
@@ -117,7 +117,7 @@ final class ClientMemory implements GroupRoom {
 
   /** Returns a refusal if the cluster cannot get this number of further partitions now. */
   Optional<Refusal> refusalOfPartitions(ServingCluster cluster, int more) {
-    return refusalOfReplicas(replicasUnderWay.get() + (long) more * replicationFactor(cluster));
+    return refusalOfReplicas(replicasUnderWay.get() + replicasOf(cluster, more));
   }
 
   private Optional<Refusal> refusalOfReplicas(long more) {
@@ -221,7 +221,7 @@ final class ClientMemory implements GroupRoom {
    * preferred leader of one.
    */
   private int brokers() {
-    return clusters.stream().mapToInt(cluster -> cluster.dataGroups().size()).sum();
+    return clusters.stream().mapToInt(ServingCluster::dataGroupsHere).sum();
   }
 
   private int producers() {
@@ -242,9 +242,20 @@ final class ClientMemory implements GroupRoom {
       for (Topic topic : cluster.view().topics()) {
         partitions += topic.partitions();
       }
-      replicas += partitions * replicationFactor(cluster);
+      replicas += replicasOf(cluster, partitions);
     }
     return replicas;
+  }
+
+  /**
+   * On several nodes, a node has the partitions of only some data groups. One without brokers
+   * counts as one with a cell.
+   */
+  private static long replicasOf(ServingCluster cluster, long partitions) {
+    int replicas = replicationFactor(cluster);
+    return Math.ceilDiv(
+        partitions * replicas * Math.max(replicas, cluster.dataGroupsHere()),
+        cluster.dataGroups().size());
   }
 
   private static int replicationFactor(ServingCluster cluster) {

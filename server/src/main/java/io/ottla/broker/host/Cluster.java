@@ -5,13 +5,18 @@ import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.append.Accumulator;
 import io.ottla.broker.append.AccumulatorLimits;
+import io.ottla.broker.coordinate.LeaderWait;
+import io.ottla.broker.distant.ClusterLeaders;
+import io.ottla.broker.distant.DistantGroup;
 import io.ottla.broker.identity.BrokerHomes;
 import io.ottla.broker.layout.ClusterLayout;
 import io.ottla.broker.node.BrokerControl.BrokerAction;
+import io.ottla.broker.node.BrokersWord;
 import io.ottla.broker.node.Nodes;
 import io.ottla.broker.port.ServerAddress;
 import io.ottla.broker.sequence.ProducerMemory;
 import io.ottla.broker.serve.Entrances;
+import io.ottla.broker.serve.LeaderQuestion;
 import io.ottla.broker.serve.PartitionHolds;
 import io.ottla.broker.serve.PartitionWaiters;
 import io.ottla.broker.serve.ServingCluster;
@@ -20,6 +25,7 @@ import io.ottla.broker.space.Shortage;
 import io.ottla.broker.space.SpaceWatch;
 import io.ottla.broker.space.SpaceWatch.Level;
 import io.ottla.broker.store.PartitionDirectories;
+import io.ottla.broker.store.PartitionId;
 import io.ottla.broker.store.PartitionListener;
 import io.ottla.broker.store.PartitionStore;
 import io.ottla.broker.time.GuardedClock;
@@ -39,6 +45,7 @@ import io.ottla.metadata.ClusterView;
 import io.ottla.metadata.MetadataCommand;
 import io.ottla.metadata.MetadataResult;
 import io.ottla.replication.group.GroupSpec;
+import io.ottla.replication.group.ReplicationGroup;
 import io.ottla.replication.network.ClusterNetwork;
 import io.ottla.replication.network.RaftBrokerConfig;
 import java.io.IOException;
@@ -46,8 +53,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A cluster of this process, with its brokers and groups. Its threads keep them in the state that
@@ -81,6 +91,11 @@ public final class Cluster implements ServingCluster {
   private final SpaceWatch space;
   private final BrokerWatch brokerWatch;
   private final RecurringTask leaderLog;
+
+  /** Both are empty in a process that is alone. */
+  private final Optional<ClusterLeaders> leaders;
+
+  private final Optional<SpreadBrokers> spread;
   private volatile boolean restoredHere;
 
   /**
@@ -103,8 +118,7 @@ public final class Cluster implements ServingCluster {
       ClusterContext context,
       ScrubPace scrubPace,
       BrokerHomes homes,
-      ClusterNetwork network,
-      List<Accumulator> accumulators) {
+      ClusterNetwork network) {
     this.identity = identity;
     this.homes = homes;
     this.settings = context.settings();
@@ -112,21 +126,30 @@ public final class Cluster implements ServingCluster {
     this.clock = context.clock();
     this.network = network;
     this.upkeep = newUpkeep(scrubPace);
-    boolean isSpread = context.nodes().isPresent();
-    this.metadata =
-        new MetadataGroup(network.group(0), ClusterView.empty(), isSpread, view -> changed());
+    this.leaders =
+        context
+            .nodes()
+            .map(
+                nodes ->
+                    new ClusterLeaders(
+                        this,
+                        network,
+                        nodes,
+                        this::publish,
+                        group -> dataGroup(group).readerHere(),
+                        this::changed));
+    this.metadata = new MetadataGroup(group(0), ClusterView.empty(), view -> changed());
     this.recovery = new MetadataRecovery(this, metadata, homes);
     this.brokers = brokers(homes);
+    this.lifeCycle = new BrokerLifeCycle(identity.name(), network, this::changed);
+    List<Broker> here = lifeCycle.brokers();
     this.places =
         new BrokerPlaces(
-            identity.clusterId(),
-            brokers,
-            network,
-            context.nodes(),
-            context.address(),
-            homes.kafkaPort());
-    List<Broker> here = places.here();
-    this.lifeCycle = new BrokerLifeCycle(identity.name(), here, network, this::changed);
+            this, here, network, context.nodes(), context.address(), homes.kafkaPort());
+    this.spread =
+        context
+            .nodes()
+            .map(nodes -> new SpreadBrokers(this, nodes, network, lifeCycle, context.disk()));
     this.space =
         new SpaceWatch(
             context.disk(), context.reserve(), brokers.stream().map(Broker::directory).toList());
@@ -141,7 +164,7 @@ public final class Cluster implements ServingCluster {
             lifeCycle,
             this::changed);
     this.catalogWriter = new CatalogWriter(this, settings.catalogInterval(), context.activity());
-    this.dataGroups = dataGroups(accumulators);
+    this.dataGroups = newDataGroups();
     this.leaderLog = newLeaderLog();
   }
 
@@ -156,20 +179,34 @@ public final class Cluster implements ServingCluster {
     ClusterNetwork network =
         new ClusterNetwork(
             identity.clusterId(), ClusterLayout.groups(identity), context.activity());
-    List<Accumulator> accumulators = new ArrayList<>();
-    for (GroupSpec group : dataGroups(network)) {
-      accumulators.add(
-          Accumulator.start(network.group(group.number()), AccumulatorLimits.production()));
-    }
-    Cluster cluster = new Cluster(identity, context, scrubPace, homes, network, accumulators);
+
+    Cluster cluster = new Cluster(identity, context, scrubPace, homes, network);
     for (GroupSpec group : network.groups()) {
-      network.group(group.number()).onLeadershipChange(cluster::changed);
+      cluster.group(group.number()).onLeadershipChange(cluster::changed);
     }
     return cluster;
   }
 
+  /** Returns a group, wherever its leader is. */
+  ReplicationGroup group(int number) {
+    return leaders.isPresent() ? leaders.get().group(number) : network.group(number);
+  }
+
+  Optional<SpreadBrokers> spread() {
+    return spread;
+  }
+
+  /** Takes what the other nodes say. Never blocks. */
+  void hear(Map<Integer, BrokersWord> words) {
+    leaders.orElseThrow().hear(words);
+  }
+
+  private void publish(ClusterView view) {
+    metadata.publish(view);
+  }
+
   private RecurringTask newLeaderLog() {
-    LeaderLog log = new LeaderLog(name(), network, isSpread());
+    LeaderLog log = new LeaderLog(name(), network, number -> group(number).leadership());
     return new RecurringTask(
         "leader-log-" + name(), LeaderLog.PAUSE, context.activity(), log::check);
   }
@@ -206,7 +243,7 @@ public final class Cluster implements ServingCluster {
     return List.copyOf(made);
   }
 
-  private List<ClusterDataGroup> dataGroups(List<Accumulator> accumulators) {
+  private List<ClusterDataGroup> newDataGroups() {
     List<ClusterDataGroup> made = new ArrayList<>();
     for (GroupSpec group : dataGroups(network)) {
       List<Broker> replicas =
@@ -215,9 +252,9 @@ public final class Cluster implements ServingCluster {
           new ClusterDataGroup(
               group.number(),
               network.group(group.number()),
-              accumulators.get(made.size()),
+              Accumulator.start(group(group.number()), AccumulatorLimits.production()),
               replicas,
-              isSpread(),
+              leaders.map(all -> all.dataGroup(group.number())),
               space));
     }
     return List.copyOf(made);
@@ -230,8 +267,8 @@ public final class Cluster implements ServingCluster {
   void start() {
     clock.start();
     space.look();
-    places.connect();
-    lifeCycle.startAll();
+    leaders.ifPresent(ClusterLeaders::start);
+    spread.ifPresentOrElse(SpreadBrokers::start, () -> lifeCycle.admit(brokers));
     context.clientMemory().add(this);
     recovery.start();
     upkeep.start();
@@ -241,20 +278,20 @@ public final class Cluster implements ServingCluster {
   }
 
   /**
-   * Gives a new cluster its identity, if all its groups are led here. A cluster that has partitions
-   * is not new: metadata without topics would have them all dropped.
+   * Gives a new cluster its identity, if its metadata is led here, and all its groups have leaders.
+   * A cluster that has partitions is not new: metadata without topics would have them all dropped.
    */
   void initializeIfNew() {
     if (view().identity().isEmpty()
-        && hasMetadataLeader()
+        && network.group(0).leadership().isPresent()
         && dataGroups.stream()
-            .allMatch(
-                group -> group.ledHere().filter(led -> led.configs().isEmpty()).isPresent())) {
+            .allMatch(group -> !group.ask(new LeaderQuestion.HasPartitions()).orElse(true))) {
       var _ = submit(new MetadataCommand.InitializeCluster(identity), INITIALIZING_LIMIT);
     }
   }
 
-  private boolean isSpread() {
+  @Override
+  public boolean isSpread() {
     return context.nodes().isPresent();
   }
 
@@ -269,6 +306,7 @@ public final class Cluster implements ServingCluster {
     upkeep.reconciler().nudge();
     catalogWriter.nudge();
     waiters.wakeAll();
+    leaders.ifPresent(ClusterLeaders::changed);
   }
 
   public ClusterIdentity identity() {
@@ -318,11 +356,6 @@ public final class Cluster implements ServingCluster {
     return producerMemory().mostIds();
   }
 
-  /** Returns whether the brokers that belong to this process run. */
-  boolean runsHere() {
-    return lifeCycle.allRun();
-  }
-
   /**
    * Stops or starts a broker, on this node or another one.
    *
@@ -351,12 +384,23 @@ public final class Cluster implements ServingCluster {
 
   @Override
   public boolean viewIsCurrent() {
-    return !recovery.isPending() && metadata.isCurrent();
+    return !recovery.isPending()
+        && (leaders.isEmpty() ? metadata.isCurrent() : hasView() && leaders.get().viewIsCurrent());
+  }
+
+  /**
+   * A node that was away has an old view, in which a topic may have fewer partitions. So it first
+   * needs one proof.
+   */
+  @Override
+  public boolean knows(Predicate<ClusterView> has) {
+    return ((leaders.isEmpty() || leaders.get().hasProvenView()) && has.test(view()))
+        || provesView();
   }
 
   @Override
-  public boolean provesView() throws InterruptedException {
-    return viewIsCurrent() && (!isSpread() || network.ledGroup(0).stillLeads(PROOF_LIMIT));
+  public boolean provesView() {
+    return leaders.isEmpty() ? viewIsCurrent() : leaders.get().provesView() && hasView();
   }
 
   @Override
@@ -365,20 +409,25 @@ public final class Cluster implements ServingCluster {
   }
 
   @Override
-  public boolean isLedElsewhere() {
-    return context.nodes().filter(Nodes::isLedByAnother).isPresent();
+  public boolean isAdministeredHere() {
+    return context.nodes().map(Nodes::isLeading).orElse(true);
   }
 
   /**
    * Returns whether there is a view to show. Where the cluster is not led, it lags a little behind.
    */
   boolean hasView() {
-    return viewIsCurrent() || (isSpread() && view().identity().isPresent());
+    return isSpread() ? view().identity().isPresent() : viewIsCurrent();
   }
 
   @Override
   public List<ClusterDataGroup> dataGroups() {
     return dataGroups;
+  }
+
+  @Override
+  public int dataGroupsHere() {
+    return Math.min(dataGroups.size(), ClusterLayout.CELL_BROKERS * places.here().size());
   }
 
   @Override
@@ -412,6 +461,14 @@ public final class Cluster implements ServingCluster {
     return holds;
   }
 
+  /** Holds on all other nodes what is held here, for a minute. */
+  public void shareHolds() {
+    context
+        .nodes()
+        .ifPresent(
+            nodes -> nodes.others().askAll(new SpreadClusters.HoldPartitions(id(), holds.held())));
+  }
+
   /** Returns a refusal if there is no memory for so many more partitions. */
   public Optional<Refusal> refusalOfPartitions(int more) {
     return context.clientMemory().refusalOfPartitions(this, more);
@@ -422,7 +479,30 @@ public final class Cluster implements ServingCluster {
     if (recovery.isPending()) {
       return Answer.refused(RefusalCode.NOT_READY, recovering());
     }
-    return context.clientMemory().submit(this, command, () -> metadata.submit(command, timeout));
+    return context
+        .clientMemory()
+        .submit(this, command, () -> metadata.submit(command, timeout))
+        .then(result -> isSpread() ? shown(command, result) : Answer.ok(result));
+  }
+
+  /**
+   * Waits until the view here shows a change. Other nodes ask by themselves for what is new, so
+   * they are told only of what is changed or gone.
+   */
+  private Answer<MetadataResult> shown(MetadataCommand command, MetadataResult result) {
+    if (command instanceof MetadataCommand.AlterTopic
+        || command instanceof MetadataCommand.DeleteTopic
+        || command instanceof MetadataCommand.ReplaceQueue) {
+      context.nodes().orElseThrow().others().askAll(new SpreadClusters.ProveView(id()));
+    }
+    Answer<MetadataResult> shown =
+        LeaderWait.in(
+            this,
+            () -> provesView() ? Answer.ok(result) : Answer.refused(RefusalCode.NO_LEADER, ""));
+    return shown instanceof Answer.Ok
+        ? shown
+        : Answer.refused(
+            RefusalCode.NOT_COMMITTED, "the change was made, but this node has not heard of it");
   }
 
   private String recovering() {
@@ -475,7 +555,7 @@ public final class Cluster implements ServingCluster {
    * most {@code limit}. The cluster works before that.
    */
   public void awaitSpreadLeaders(Duration limit) throws InterruptedException {
-    new SpreadLeaders(network, brokers).await(limit);
+    new SpreadLeaders(network, this).await(limit);
   }
 
   /**
@@ -487,6 +567,7 @@ public final class Cluster implements ServingCluster {
       return;
     }
     recovery.close();
+    spread.ifPresent(own -> own.moves().close());
     brokerWatch.close();
     leaderLog.close();
     catalogWriter.close();
@@ -498,8 +579,9 @@ public final class Cluster implements ServingCluster {
     }
     try {
       lifeCycle.endAll(isSpread());
-      places.disconnect();
     } finally {
+      spread.ifPresent(SpreadBrokers::disconnect);
+      leaders.ifPresent(ClusterLeaders::close);
       clock.close();
     }
   }
@@ -534,7 +616,9 @@ public final class Cluster implements ServingCluster {
 
     @Override
     public ClusterMetadata newMetadata() {
-      return new ClusterMetadata(metadata::publish);
+      return new ClusterMetadata(
+          metadata::publish,
+          (before, entry) -> leaders.ifPresent(all -> all.applies(before, entry)));
     }
 
     @Override
@@ -544,7 +628,7 @@ public final class Cluster implements ServingCluster {
           context.disk(),
           directories,
           files,
-          new StoreListener(),
+          new StoreListener(dataGroup(group).distant().orElse(null)),
           context.clientMemory().producerMemory(),
           asking -> places.besides(group, asking));
     }
@@ -562,9 +646,27 @@ public final class Cluster implements ServingCluster {
 
   /** Wakes the readers and the catalog writer after a replica has applied an entry. */
   private final class StoreListener implements PartitionListener {
+    private final @Nullable DistantGroup distant;
+
+    StoreListener(@Nullable DistantGroup distant) {
+      this.distant = distant;
+    }
+
+    /** In a process that is alone, whoever submits the change wakes the workers. */
+    @Override
+    public void queueChanged(UUID topicId, int partition) {
+      if (distant != null) {
+        waiters.wake(topicId, partition);
+        distant.changed(new PartitionId(topicId, partition));
+      }
+    }
+
     @Override
     public void appended(UUID topicId, int partition, long endOffset) {
       waiters.wake(topicId, partition);
+      if (distant != null) {
+        distant.changed(new PartitionId(topicId, partition));
+      }
       if (topicId.equals(identity.offsetsTopicId())) {
         catalogWriter.nudge();
       }
@@ -572,6 +674,9 @@ public final class Cluster implements ServingCluster {
 
     @Override
     public void dropped(UUID topicId, int partition) {
+      if (distant != null) {
+        distant.dropped(new PartitionId(topicId, partition));
+      }
       waiters.wake(topicId, partition);
     }
   }

@@ -1,7 +1,9 @@
 package io.ottla.broker.host;
 
 import io.ottla.broker.append.Accumulator;
+import io.ottla.broker.distant.DistantGroup;
 import io.ottla.broker.serve.DataGroup;
+import io.ottla.broker.serve.LeaderQuestion;
 import io.ottla.broker.space.Shortage;
 import io.ottla.broker.space.SpaceWatch;
 import io.ottla.broker.space.SpaceWatch.Level;
@@ -11,22 +13,24 @@ import io.ottla.broker.store.PartitionStore;
 import io.ottla.replication.RaftBroker;
 import io.ottla.replication.group.ReplicaStatus;
 import io.ottla.replication.group.ReplicationGroup;
+import io.ottla.replication.group.ReplicationGroup.Leadership;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /**
  * A data group of a cluster. Thread-safe, as it has no state of its own.
  *
  * @param replicas the brokers that have a replica, in this process or elsewhere
- * @param isSpread whether some of them are on other nodes
+ * @param distant the way to other nodes; empty in a process that is alone
  */
 public record ClusterDataGroup(
     int number,
     ReplicationGroup replication,
     Accumulator accumulator,
     List<Broker> replicas,
-    boolean isSpread,
+    Optional<DistantGroup> distant,
     SpaceWatch space)
     implements DataGroup {
   /**
@@ -44,7 +48,7 @@ public record ClusterDataGroup(
     if (!accumulator.isAlive()) {
       return Optional.of(" appends nothing any more: its writer has ended");
     }
-    if (replication.leadership().isEmpty()) {
+    if (leader().isEmpty()) {
       return Optional.of(" has no leader");
     }
     Optional<String> stalled = leaderStalled();
@@ -69,11 +73,57 @@ public record ClusterDataGroup(
 
   @Override
   public Optional<PartitionReader> leaderReader() {
-    return ledHere().map(LedReplica::reader);
+    return distant.isEmpty() ? ledHere().map(LedReplica::reader) : leaderReader(System.nanoTime());
+  }
+
+  @Override
+  public Optional<PartitionReader> leaderReader(long sinceNanos) {
+    return reader(sinceNanos, true);
+  }
+
+  @Override
+  public Optional<PartitionReader> provenReader(long sinceNanos) {
+    return reader(sinceNanos, false);
+  }
+
+  private Optional<PartitionReader> reader(long sinceNanos, boolean waits) {
+    return distant.isEmpty() || distant.get().group().provesLead(sinceNanos, waits)
+        ? ledHere().map(LedReplica::reader)
+        : distant.get().reader(sinceNanos, waits);
+  }
+
+  @Override
+  public Optional<Leadership> leader() {
+    return distant.isEmpty() ? replication.leadership() : distant.get().group().leadership();
+  }
+
+  @Override
+  public OptionalInt leadingNode() {
+    return distant.isEmpty() ? OptionalInt.empty() : distant.get().group().leadingNode();
+  }
+
+  @Override
+  public boolean isLedElsewhere() {
+    return distant.isPresent() && distant.get().group().isLedElsewhere();
+  }
+
+  @Override
+  public boolean provesLead() {
+    return distant.isEmpty() || distant.get().group().provesLead(System.nanoTime(), true);
+  }
+
+  @Override
+  public <T> Optional<T> ask(LeaderQuestion<T> question) {
+    return isLedElsewhere() ? distant.orElseThrow().ask(question) : DataGroup.super.ask(question);
   }
 
   @Override
   public Optional<PartitionReader> mostRecentReader() {
+    return distant.isEmpty() ? readerHere() : Optional.empty();
+  }
+
+  /** Returns the most advanced replica in this process that is sure of its state. */
+  Optional<PartitionReader> readerHere() {
     PartitionStore best = null;
     long bestIndex = -1;
     for (Broker broker : replicas) {
@@ -93,6 +143,9 @@ public record ClusterDataGroup(
 
   @Override
   public Optional<String> shortage() {
+    if (isLedElsewhere()) {
+      return distant.orElseThrow().group().shortageElsewhere();
+    }
     if (space.isRoomy()) {
       return Optional.empty();
     }
@@ -112,8 +165,8 @@ public record ClusterDataGroup(
                 : tightest;
       }
     }
-    if (isSpread) {
-      // The broker here has to lead, however much space the others have.
+    if (distant.isPresent()) { // A leader must write, however much space the others have.
+
       return Optional.ofNullable(tightest).map(this::describe);
     }
     return tightest != null && roomy < majority && roomy + tight >= majority
@@ -144,8 +197,7 @@ public record ClusterDataGroup(
 
   @Override
   public Optional<LedReplica> ledHere() {
-    return replication
-        .leadership()
+    return (distant.isEmpty() ? replication.leadership() : distant.get().group().ledHere())
         .flatMap(leader -> broker(leader.brokerId()).flatMap(b -> b.store(number)));
   }
 

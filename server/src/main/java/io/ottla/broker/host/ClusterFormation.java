@@ -7,7 +7,6 @@ import io.ottla.broker.identity.BrokerHomes;
 import io.ottla.broker.identity.ClusterFile;
 import io.ottla.broker.identity.ClusterFiles;
 import io.ottla.broker.identity.ClusterFiles.ClusterCopies;
-import io.ottla.broker.identity.DepartedBrokers;
 import io.ottla.broker.identity.DeploymentFiles;
 import io.ottla.broker.identity.HomeRefusedException;
 import io.ottla.broker.identity.NewerFormatException;
@@ -15,10 +14,12 @@ import io.ottla.broker.layout.ClusterLayout;
 import io.ottla.broker.layout.LogDirectories;
 import io.ottla.broker.node.NodeAddress;
 import io.ottla.broker.node.Nodes;
+import io.ottla.broker.place.NodeRoom;
 import io.ottla.broker.port.KafkaPorts;
 import io.ottla.broker.upkeep.Reconciler;
 import io.ottla.broker.upkeep.ScrubPace;
 import io.ottla.disk.Disk;
+import io.ottla.disk.DiskSpace;
 import io.ottla.loop.Activity;
 import io.ottla.metadata.ClusterIdentity;
 import io.ottla.metadata.ClusterIdentity.BrokerIdentity;
@@ -27,14 +28,15 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -246,12 +248,7 @@ final class ClusterFormation {
     ClusterClock clusterClock =
         ClusterClock.open(file.identity().name(), disk, file.mainDirectory(given), clock);
     BrokerHomes.Storage storage =
-        new BrokerHomes.Storage(
-            disk,
-            clusterClock.clock(),
-            given,
-            nodes.map(all -> OptionalInt.of(all.id())).orElse(OptionalInt.empty()));
-    DepartedBrokers.setAside(storage, file);
+        new BrokerHomes.Storage(disk, clusterClock.clock(), given, nodes.isPresent());
     return new Base(
         new BrokerHomes(storage, file, ClusterLayout.groups(file.identity())), clusterClock);
   }
@@ -274,13 +271,15 @@ final class ClusterFormation {
   }
 
   /**
-   * Makes this node's part of a cluster that is spread over several nodes. Its broker is not
+   * Makes this node's part of a cluster that is spread over several nodes. Its brokers are not
    * started. The next start removes it, unless {@link BrokerHomes#ready} is called first.
    *
-   * @param isLost whether the broker was here before, so that all its data comes from the others
+   * @param beginsHere the brokers whose first home this node is
+   * @param isLost whether they were here before, so that all their data comes from the others
    * @param kafkaPort the choice of its ports, as {@link KafkaPorts} has it
    */
-  Cluster adopt(ClusterIdentity identity, boolean isLost, int kafkaPort) throws IOException {
+  Cluster adopt(ClusterIdentity identity, IntPredicate beginsHere, boolean isLost, int kafkaPort)
+      throws IOException {
     Optional<Refusal> refusal = refusalOfDirectory(identity.logDirectory());
     if (refusal.isPresent()) {
       throw new IOException(refusal.get().detail());
@@ -294,7 +293,7 @@ final class ClusterFormation {
     Cluster cluster = build(identity, base(ClusterFile.creating(identity, kafkaPort)));
     cluster.homes().announce();
     deployment.add(identity.logDirectory());
-    cluster.homes().create(isLost);
+    cluster.homes().create(beginsHere, isLost);
     return cluster;
   }
 
@@ -311,7 +310,7 @@ final class ClusterFormation {
     for (Path directory : directories.clusterDirectories(wanted.logDirectory())) {
       disk.deleteTree(directory);
     }
-    ClusterIdentity identity = identity(wanted);
+    ClusterIdentity identity = identity(wanted, Collections.nCopies(wanted.brokers(), 1));
     deployment.takeNumber(identity.number());
     Cluster cluster = build(identity, base(ClusterFile.creating(identity, kafkaPort)));
     try {
@@ -354,7 +353,7 @@ final class ClusterFormation {
   private Optional<Refusal> form(Cluster cluster) throws IOException {
     cluster.homes().announce();
     deployment.add(cluster.identity().logDirectory());
-    cluster.homes().create(false);
+    cluster.homes().create(_ -> true, false);
     cluster.start();
     if (awaitFormed(cluster, () -> true)) {
       cluster.homes().ready();
@@ -375,11 +374,38 @@ final class ClusterFormation {
         && file.state() != ClusterFile.ClusterStage.READY;
   }
 
-  ClusterIdentity identity(Deployment.WantedCluster wanted) {
+  /**
+   * Returns what this node offers to brokers. Each broker of a cell has the journals of three data
+   * groups.
+   */
+  NodeRoom room(String zone) {
+    DiskSpace fullest = DiskSpace.UNBOUNDED;
+    for (Path directory : directories.dataDirectories()) {
+      try {
+        DiskSpace space = disk.space(directory);
+        fullest = space.usableBytes() < fullest.usableBytes() ? space : fullest;
+      } catch (IOException e) {
+        return NodeRoom.UNKNOWN;
+      }
+    }
+    int cell = ClusterLayout.CELL_BROKERS;
+    return new NodeRoom(
+        zone,
+        fullest.totalBytes(),
+        fullest.usableBytes(),
+        Math.min(
+            config.settings().memory().brokers() / cell,
+            config.settings().maxGroupReplicas() / ClusterLayout.replicaCount(cell)));
+  }
+
+  /**
+   * @param homes the node of each broker
+   */
+  ClusterIdentity identity(Deployment.WantedCluster wanted, List<Integer> homes) {
     long nowMs = clock.millis();
     List<BrokerIdentity> brokers = new ArrayList<>();
     for (int id = 1; id <= wanted.brokers(); id++) {
-      NodeAddress address = addressOf(id);
+      NodeAddress address = addressOf(homes.get(id - 1));
       brokers.add(new BrokerIdentity(id, address.host(), address.port(), nowMs));
     }
     return new ClusterIdentity(
@@ -391,12 +417,13 @@ final class ClusterFormation {
         wanted.retentionHours(),
         UUID.randomUUID(),
         brokers,
-        nowMs);
+        nowMs,
+        nodes.isPresent() && wanted.brokers() > ClusterLayout.CELL_BROKERS);
   }
 
-  private NodeAddress addressOf(int brokerId) {
+  private NodeAddress addressOf(int node) {
     return nodes
-        .flatMap(all -> all.addressOf(brokerId))
+        .flatMap(all -> all.addressOf(node))
         .orElseGet(() -> new NodeAddress(config.address().host(), config.address().port()));
   }
 

@@ -9,9 +9,11 @@ import io.ottla.broker.layout.LogDirectories;
 import io.ottla.broker.port.KafkaAddress;
 import io.ottla.broker.port.PortChoice;
 import io.ottla.broker.port.PortChoice.Taken;
+import io.ottla.metadata.ClusterView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -49,7 +51,12 @@ record ClusterList(List<Cluster> clusters, List<NotServed> notServed) {
         find(name).map(cluster -> cluster.places().ports().open()).orElse(List.of()),
         clusters.stream()
             .filter(other -> !other.name().equals(name))
-            .map(other -> new Taken(other.name(), other.brokers().size(), other.places().ports()))
+            .map(
+                other ->
+                    new Taken(
+                        other.name(),
+                        node.isPresent() ? brokers : other.brokers().size(),
+                        other.places().ports()))
             .toList());
   }
 
@@ -149,11 +156,18 @@ record ClusterList(List<Cluster> clusters, List<NotServed> notServed) {
       List<Cluster> candidates, List<NotServed> damaged, String name) {
     List<Cluster> having = new ArrayList<>();
     List<Cluster> unsure = new ArrayList<>();
+    // Between nodes, a proof is dear. A topic that is known needs none of the other clusters.
+    boolean isKnown = false;
     for (Cluster cluster : candidates) {
-      if (cluster.view().topic(name).isPresent()) {
-        having.add(cluster);
-      } else if (!cluster.viewIsCurrent()) {
+      isKnown |= cluster.isSpread() && cluster.view().topic(name).isPresent();
+    }
+    Predicate<ClusterView> has =
+        isKnown ? view -> view.identity().isPresent() : view -> view.topic(name).isPresent();
+    for (Cluster cluster : candidates) {
+      if (!cluster.knows(has)) {
         unsure.add(cluster);
+      } else if (cluster.view().topic(name).isPresent()) {
+        having.add(cluster);
       }
     }
     if (having.size() == 1 && !unsure.isEmpty()) {

@@ -15,11 +15,13 @@ import io.ottla.broker.port.KafkaAddress;
 import io.ottla.broker.port.KafkaPorts;
 import io.ottla.broker.port.PortChoice;
 import io.ottla.broker.port.ServerAddress;
+import io.ottla.broker.serve.OtherNodes;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.broker.space.DiskReserve;
 import io.ottla.disk.Disk;
 import io.ottla.loop.Activity;
+import io.ottla.metadata.ClusterIdentity;
 import io.ottla.metadata.Topic;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -279,15 +281,42 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
 
   /** Returns the number of brokers of a cluster for which no number is asked. */
   public int usualBrokers() {
-    return nodes.map(Nodes::count).orElse(USUAL_BROKERS);
+    int count = nodes.map(Nodes::count).orElse(USUAL_BROKERS);
+    int cell = ClusterLayout.CELL_BROKERS;
+    // About two on each node, so that the cluster can use twice as many nodes later.
+    return count <= cell ? count : 2 * count / cell * cell;
+  }
+
+  /** Returns the most brokers that a cluster can have here. */
+  public int mostBrokers() {
+    return nodes.isPresent() ? ClusterIdentity.MAX_BROKERS : ClusterIdentity.MAX_RING_BROKERS;
+  }
+
+  @Override
+  public OtherNodes otherNodes() {
+    return nodes.map(Nodes::others).orElse(OtherNodes.NONE);
   }
 
   private PortChoice portChoice(String cluster, int brokers) {
-    return list().portChoice(cluster, brokers, config.address().kafka(), nodes.map(Nodes::id));
+    return list()
+        .portChoice(
+            cluster,
+            nodes.map(all -> all.ids().getLast()).orElse(brokers),
+            config.address().kafka(),
+            nodes.map(Nodes::id));
   }
 
   private Optional<Refusal> refusalOf(WantedCluster wanted) {
-    if (nodes.isPresent() && wanted.brokers() != nodes.get().count()) {
+    boolean hasCells = nodes.filter(all -> all.count() >= ClusterLayout.CELL_BROKERS).isPresent();
+    if (hasCells && wanted.brokers() % ClusterLayout.CELL_BROKERS != 0) {
+      return Optional.of(
+          Refusal.of(
+                  RefusalCode.NOT_ENOUGH_NODES,
+                  "on several nodes, brokers come in cells of three: num_brokers must be 3, 6, 9,"
+                      + " …")
+              .inField("num_brokers"));
+    }
+    if (!hasCells && nodes.isPresent() && wanted.brokers() != nodes.get().count()) {
       return Optional.of(
           Refusal.of(
                   RefusalCode.NOT_ENOUGH_NODES,
@@ -305,9 +334,10 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
       return sameName.map(ClusterList::notServedRefusal);
     }
     Optional<Refusal> inUse = list().directoryInUse(wanted.logDirectory());
-    if (inUse.isPresent()) {
-      return inUse;
-    }
+    return inUse.isPresent() || hasCells ? inUse : refusalOfRoom(wanted);
+  }
+
+  private Optional<Refusal> refusalOfRoom(WantedCluster wanted) {
     Optional<Refusal> noMemory = formation.clientMemory().refusalOfBrokers(wanted.brokers());
     if (noMemory.isPresent()) {
       return noMemory;
@@ -448,12 +478,32 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
 
   /** Returns the named cluster, or the only one. */
   public Answer<Cluster> readyCluster(Optional<String> name) {
-    return list().readyCluster(name);
+    return certain(name, () -> list().readyCluster(name));
   }
 
   /** Returns the topic, from the named cluster or from the only one that has it. */
   public Answer<FoundTopic> readyTopic(Optional<String> cluster, String topic) {
-    return list().readyTopic(cluster, topic);
+    return certain(cluster, () -> list().readyTopic(cluster, topic));
+  }
+
+  /** Says that something is not found only if this node lacks no cluster that might have it. */
+  private <T> Answer<T> certain(Optional<String> cluster, Supplier<Answer<T>> find) {
+    Answer<T> found = find.get();
+    if (spread.isPresent()
+        && found instanceof Answer.Refused<T>(Refusal refusal)
+        && (refusal.code() == RefusalCode.CLUSTER_NOT_FOUND
+            || refusal.code() == RefusalCode.TOPIC_NOT_FOUND)) {
+      return provesClusters(cluster)
+          ? find.get()
+          : Answer.refused(
+              RefusalCode.NOT_READY, "this node cannot say now which clusters there are");
+    }
+    return found;
+  }
+
+  @Override
+  public boolean provesClusters(Optional<String> name) {
+    return spread.map(all -> all.provesClusters(name)).orElse(true);
   }
 
   @Override

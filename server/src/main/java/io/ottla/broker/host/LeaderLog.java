@@ -1,13 +1,16 @@
 package io.ottla.broker.host;
 
 import io.ottla.replication.group.GroupSpec;
+import io.ottla.replication.group.ReplicationGroup.Leadership;
 import io.ottla.replication.network.ClusterNetwork;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.IntFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,7 +26,7 @@ final class LeaderLog {
 
   private final String cluster;
   private final ClusterNetwork network;
-  private final boolean isSpread;
+  private final IntFunction<Optional<Leadership>> leaderOf;
 
   /** The broker that was last seen leading, by group. */
   private final Map<Integer, Integer> leaders = new TreeMap<>();
@@ -37,12 +40,12 @@ final class LeaderLog {
   /**
    * Creates the log of a cluster.
    *
-   * @param isSpread whether brokers of other nodes may lead
+   * @param leaderOf returns the leader of a group, here or on another node
    */
-  LeaderLog(String cluster, ClusterNetwork network, boolean isSpread) {
+  LeaderLog(String cluster, ClusterNetwork network, IntFunction<Optional<Leadership>> leaderOf) {
     this.cluster = cluster;
     this.network = network;
-    this.isSpread = isSpread;
+    this.leaderOf = leaderOf;
   }
 
   /** Logs the changes since the last check. */
@@ -52,7 +55,7 @@ final class LeaderLog {
     Map<Integer, Integer> changed = new TreeMap<>();
     for (GroupSpec spec : network.groups()) {
       int group = spec.number();
-      OptionalInt leader = leaderOf(group);
+      OptionalInt leader = leaderOf.apply(group).stream().mapToInt(Leadership::brokerId).findAny();
       if (leader.isPresent()) {
         missed.remove(group);
         Integer before = leaders.put(group, leader.getAsInt());
@@ -74,13 +77,5 @@ final class LeaderLog {
     if (!changed.isEmpty()) {
       LOG.info("leader changed: cluster={} brokerByGroup={}", cluster, changed);
     }
-  }
-
-  private OptionalInt leaderOf(int group) {
-    return network
-        .group(group)
-        .leadership()
-        .map(here -> OptionalInt.of(here.brokerId()))
-        .orElseGet(() -> isSpread ? network.knownLeader(group) : OptionalInt.empty());
   }
 }

@@ -40,18 +40,16 @@ final class MetadataGroup {
   private final ReplicationGroup group;
   private final AtomicReference<ClusterView> view;
   private final Consumer<ClusterView> onChange;
-  private final boolean isSpread;
+
   private volatile boolean current;
 
   /**
    * Starts with the empty view until a replica publishes one.
    *
-   * @param isSpread whether replicas of the group are also in other processes
    * @param onChange must be quick
    */
-  MetadataGroup(
-      ReplicationGroup group, ClusterView empty, boolean isSpread, Consumer<ClusterView> onChange) {
-    this.isSpread = isSpread;
+  MetadataGroup(ReplicationGroup group, ClusterView empty, Consumer<ClusterView> onChange) {
+
     this.group = group;
     this.view = new AtomicReference<>(empty);
     this.onChange = onChange;
@@ -64,12 +62,10 @@ final class MetadataGroup {
   /**
    * Returns whether the view holds every change that was ever confirmed. This is so once a leader
    * has applied all entries of older terms. From then on, each command is in the view before it is
-   * answered. If other processes have replicas, too, this holds only while the leader is here.
+   * answered. This holds only in a process that is alone.
    */
   boolean isCurrent() {
-    if (isSpread) {
-      return group.leadership().isPresent() && view.get().identity().isPresent();
-    }
+
     if (!current && group.leadership().isPresent() && view.get().identity().isPresent()) {
       current = true;
     }

@@ -5,16 +5,24 @@ import io.ottla.broker.answer.Done;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.node.BrokerControl.BrokerAction;
+import io.ottla.broker.node.BrokersWord;
 import io.ottla.broker.node.DeploymentView;
 import io.ottla.broker.node.DeploymentView.Listed;
-import io.ottla.broker.node.NodeAddress;
 import io.ottla.broker.node.Nodes;
-import io.ottla.broker.node.OwnBrokers;
+import io.ottla.broker.place.BrokerName;
+import io.ottla.broker.place.HomeNode;
+import io.ottla.broker.place.NodeRoom;
+import io.ottla.broker.place.Topology;
 import io.ottla.broker.port.KafkaPorts;
+import io.ottla.broker.serve.OtherNodes.NodeOrder;
+import io.ottla.broker.serve.OtherNodes.Obeyed;
+import io.ottla.broker.store.PartitionId;
+import io.ottla.broker.store.PartitionStore;
 import io.ottla.broker.store.SegmentSource;
 import io.ottla.loop.Activity;
 import io.ottla.loop.Loop;
 import io.ottla.loop.Nudge;
+import io.ottla.loop.RecurringTask;
 import io.ottla.metadata.ClusterIdentity;
 import java.io.IOException;
 import java.time.Duration;
@@ -22,7 +30,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.function.IntPredicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,7 +47,7 @@ import org.slf4j.LoggerFactory;
  * directory is gone later, it is lost. It does not vote before it is rebuilt from the others. A
  * cluster is removed only because it was deleted, and never because it is missing from the list.
  */
-final class SpreadClusters implements OwnBrokers, AutoCloseable {
+final class SpreadClusters implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SpreadClusters.class);
   private static final Duration IDLE = Duration.ofMillis(250);
 
@@ -45,12 +56,29 @@ final class SpreadClusters implements OwnBrokers, AutoCloseable {
   private final Deployment deployment;
   private final Nudge nudge = new Nudge(Activity.CONSTANT);
   private volatile boolean closed;
+  private volatile NodeRoom room = NodeRoom.UNKNOWN;
+  private final RecurringTask measuring =
+      new RecurringTask("node-room", Duration.ofSeconds(1), this::measure);
+  private final RecurringTask holding =
+      new RecurringTask("backup-holds", Duration.ofSeconds(5), this::renewHolds);
+
+  /** The clusters that had holds at the last renewal. */
+  private Set<Cluster> held = Set.of();
 
   /** The clusters whose directories are made, and whose broker does not take part yet. */
   private final Map<UUID, Cluster> made = new HashMap<>();
 
   /** Why each cluster could not be followed last time. */
   private final Map<UUID, String> complaints = new HashMap<>();
+
+  /** Has a node join and remove clusters at once. */
+  record FollowClusters() implements NodeOrder {}
+
+  /** Has a node bring its view of a cluster up to date. */
+  record ProveView(UUID cluster) implements NodeOrder {}
+
+  /** Has a node keep the records of these partitions for a minute, for a backup. */
+  record HoldPartitions(UUID cluster, Set<PartitionId> partitions) implements NodeOrder {}
 
   SpreadClusters(Nodes nodes, ClusterFormation formation, Deployment deployment) {
     this.nodes = nodes;
@@ -59,8 +87,17 @@ final class SpreadClusters implements OwnBrokers, AutoCloseable {
   }
 
   void start() {
-    nodes.onChange(nudge::give);
-    nodes.tellOf(this);
+    nodes.onChange(
+        () -> {
+          nudge.give();
+          deployment.all().forEach(cluster -> cluster.spread().orElseThrow().moves().nudge());
+        });
+    measure();
+    measuring.start(Thread.ofPlatform().daemon());
+    holding.start(Thread.ofVirtual());
+    answerOthers();
+    nodes.tellOf(this::word, this::hear);
+    nodes.tell();
     nodes
         .brokers()
         .serve(
@@ -77,31 +114,84 @@ final class SpreadClusters implements OwnBrokers, AutoCloseable {
     nudge.await(IDLE);
     if (!closed) {
       deployment.inFormation(this::follow);
-      nodes.yieldIfUnfit();
     }
     return !closed;
   }
 
-  @Override
-  public boolean allRun() {
-    return deployment.all().stream().allMatch(Cluster::runsHere);
+  /** Lets the node that has changed something wait until this one knows it. */
+  private void answerOthers() {
+    nodes
+        .others()
+        .answer(
+            FollowClusters.class,
+            _ -> {
+              var _ = nodes.provesView();
+              deployment.inFormation(this::follow);
+              return new Obeyed();
+            });
+    nodes
+        .others()
+        .answer(
+            ProveView.class,
+            asked -> {
+              withId(asked.cluster()).ifPresent(Cluster::provesView);
+              return new Obeyed();
+            });
+    nodes
+        .others()
+        .answer(
+            HoldPartitions.class,
+            asked -> {
+              withId(asked.cluster())
+                  .orElseThrow(() -> new IOException("no such cluster"))
+                  .holds()
+                  .lease(asked.partitions(), Duration.ofMinutes(1));
+              return new Obeyed();
+            });
   }
 
-  @Override
-  public Map<UUID, NodeAddress> kafkaAddresses() {
-    Map<UUID, NodeAddress> addresses = new HashMap<>();
-    for (Cluster cluster : deployment.all()) {
-      cluster
-          .places()
-          .endpointOf(cluster.places().here().getFirst())
-          .ifReachable((host, port) -> addresses.put(cluster.id(), new NodeAddress(host, port)));
-    }
-    return addresses;
+  private void renewHolds() {
+    Set<Cluster> before = held;
+    held =
+        deployment.all().stream()
+            .filter(cluster -> !cluster.holds().held().isEmpty())
+            .collect(Collectors.toSet());
+    Stream.concat(before.stream(), held.stream()).distinct().forEach(Cluster::shareHolds);
+  }
+
+  private void measure() {
+    room = formation.room(nodes.zone());
+  }
+
+  private BrokersWord word() {
+    return new BrokersWord(
+        room,
+        deployment.all().stream()
+            .collect(
+                Collectors.toMap(Cluster::id, cluster -> cluster.spread().orElseThrow().word())));
+  }
+
+  /** One thread at a time, so that older words never follow newer ones. */
+  private synchronized void hear() {
+    Map<Integer, BrokersWord> words = nodes.brokersWords();
+    deployment.all().forEach(cluster -> cluster.hear(words));
   }
 
   /**
-   * Creates a cluster with a broker on each node. Called under the formation lock. Once the nodes
-   * have listed it, it is theirs: if this node cannot finish it, whoever leads next does.
+   * Returns whether it is proven that this node has the named cluster if there is one, or else all
+   * clusters.
+   */
+  boolean provesClusters(Optional<String> name) {
+    return nodes.provesView()
+        && nodes.view().clusters().stream()
+            .map(Listed::identity)
+            .filter(listed -> name.orElse(listed.name()).equals(listed.name()))
+            .allMatch(listed -> withId(listed.clusterId()).isPresent());
+  }
+
+  /**
+   * Creates a cluster on the nodes that have the most room. Called under the formation lock. Once
+   * the nodes have listed it, it is theirs: if this node cannot finish it, whoever leads next does.
    *
    * @param kafkaPort the choice of its ports, as {@link KafkaPorts} has it
    */
@@ -110,14 +200,23 @@ final class SpreadClusters implements OwnBrokers, AutoCloseable {
     if (taken.isPresent()) {
       return Answer.refused(taken.get());
     }
-    ClusterIdentity identity = formation.identity(wanted);
-    return agree(() -> nodes.create(identity, kafkaPort)).then(_ -> awaitFormed(identity));
+    Optional<List<Integer>> homes = nodes.place(wanted.brokers());
+    if (homes.isEmpty()) {
+      return Answer.refused(
+          RefusalCode.TOO_MANY_CLUSTERS,
+          "the nodes have no memory for %d more brokers: add nodes, or give them more with --memory"
+              .formatted(wanted.brokers()));
+    }
+    ClusterIdentity identity = formation.identity(wanted, homes.get());
+    return agree(() -> nodes.create(identity, kafkaPort, homes.get()))
+        .then(_ -> awaitFormed(identity));
   }
 
   private Answer<Cluster> awaitFormed(ClusterIdentity identity) {
     follow();
     Optional<Cluster> here = withId(identity.clusterId());
     if (here.isPresent() && ClusterFormation.awaitFormed(here.get(), nodes::isLeading)) {
+      nodes.others().askAll(new FollowClusters());
       return Answer.ok(here.get());
     }
     return Answer.refused(
@@ -140,7 +239,13 @@ final class SpreadClusters implements OwnBrokers, AutoCloseable {
             nodes.view().clusters().stream().map(Listed::identity))
         .filter(identity -> identity.name().equals(name))
         .findFirst()
-        .map(identity -> agree(() -> nodes.delete(identity.clusterId())));
+        .map(
+            identity ->
+                agree(
+                    () -> {
+                      nodes.delete(identity.clusterId());
+                      nodes.others().askAll(new FollowClusters());
+                    }));
   }
 
   /** Has all nodes take another choice of ports for Kafka's clients. */
@@ -169,16 +274,24 @@ final class SpreadClusters implements OwnBrokers, AutoCloseable {
   }
 
   /** Stops or starts the broker here. Returns why that is not possible; empty if it is done. */
-  private String control(UUID clusterId, BrokerAction action) {
+  private String control(UUID clusterId, int id, BrokerAction action) {
     return withId(clusterId)
-        .map(cluster -> cluster.control(cluster.places().here().getFirst(), action))
-        .orElse("the node does not have the cluster yet");
+        .flatMap(
+            cluster ->
+                cluster
+                    .broker(id)
+                    .filter(cluster.places()::isHere)
+                    .map(broker -> cluster.control(broker, action)))
+        .orElse("the node does not have the broker yet");
   }
 
   private Optional<SegmentSource> replica(UUID clusterId, int group) {
     return withId(clusterId)
         .map(Cluster::places)
-        .flatMap(places -> places.replicaOf(places.here().getFirst(), group));
+        .flatMap(
+            places ->
+                places.here().stream().flatMap(broker -> broker.store(group).stream()).findAny())
+        .map(PartitionStore::reader);
   }
 
   private Optional<Cluster> withId(UUID id) {
@@ -192,6 +305,9 @@ final class SpreadClusters implements OwnBrokers, AutoCloseable {
    * whole.
    */
   private void follow() {
+    if (closed) {
+      return;
+    }
     boolean isWhole = nodes.isWhole(); // before the view is read
     DeploymentView view = nodes.view();
     for (Cluster cluster : deployment.all()) {
@@ -236,7 +352,14 @@ final class SpreadClusters implements OwnBrokers, AutoCloseable {
       if (isLost) {
         LOG.warn("broker is lost, and rebuilt from the others: cluster={}", identity.name());
       }
-      cluster = formation.adopt(identity, isLost, listed.kafkaPort().orElse(KafkaPorts.NONE));
+      Topology topology = nodes.view().topology();
+      IntPredicate beginsHere =
+          broker ->
+              topology
+                  .home(new BrokerName(identity.clusterId(), broker))
+                  .equals(new HomeNode(nodes.id(), 0));
+      cluster =
+          formation.adopt(identity, beginsHere, isLost, listed.kafkaPort().orElse(KafkaPorts.NONE));
       made.put(identity.clusterId(), cluster);
     }
     // In this order: a directory that is there at a start takes part, and must have been noted.
@@ -245,13 +368,20 @@ final class SpreadClusters implements OwnBrokers, AutoCloseable {
     cluster.start();
     made.remove(identity.clusterId());
     deployment.add(cluster);
-    LOG.info("cluster joined: cluster={} broker={}", identity.name(), nodes.id());
+    nodes.tell();
+    cluster.spread().orElseThrow().moves().nudge();
+    LOG.info(
+        "cluster joined: cluster={} brokers={}",
+        identity.name(),
+        cluster.places().here().stream().map(Broker::id).toList());
     return cluster;
   }
 
   @Override
   public void close() {
     closed = true;
+    measuring.close();
+    holding.close();
     nudge.give();
   }
 }

@@ -3,7 +3,6 @@ package io.ottla.broker.host;
 import io.ottla.replication.group.GroupSpec;
 import io.ottla.replication.network.ClusterNetwork;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -11,7 +10,7 @@ import java.util.concurrent.TimeUnit;
  * entries. The cluster works before that. But then its first users see no changes of leadership,
  * and a replica without entries gives no candidate its vote. Thread-safe.
  */
-record SpreadLeaders(ClusterNetwork network, List<Broker> brokers) {
+record SpreadLeaders(ClusterNetwork network, Cluster cluster) {
   /** The pause between two looks at the replicas, which do not tell when they get entries. */
   private static final long PAUSE_MILLIS = 10;
 
@@ -29,11 +28,12 @@ record SpreadLeaders(ClusterNetwork network, List<Broker> brokers) {
   private boolean isReached() {
     for (GroupSpec group : network.groups()) {
       int wanted = network.preferredBroker(group);
-      if (wanted == 0 || brokers.get(wanted - 1).raft().isEmpty()) {
+      if (wanted == 0
+          || cluster.places().stateOf(cluster.brokers().get(wanted - 1)) != BrokerState.RUNNING) {
         continue;
       }
       boolean preferred =
-          network
+          cluster
               .group(group.number())
               .leadership()
               .filter(leader -> leader.brokerId() == wanted)
@@ -47,7 +47,7 @@ record SpreadLeaders(ClusterNetwork network, List<Broker> brokers) {
 
   private boolean allHaveEntries(GroupSpec group) {
     return group.memberBrokerIds().stream()
-        .flatMap(id -> brokers.get(id - 1).raft().stream())
+        .flatMap(id -> cluster.brokers().get(id - 1).raft().stream())
         .map(broker -> broker.status(group.number()))
         .allMatch(status -> !status.running() || status.commitIndex() >= 0);
   }

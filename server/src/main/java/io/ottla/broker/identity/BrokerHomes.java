@@ -1,6 +1,7 @@
 package io.ottla.broker.identity;
 
 import io.ottla.broker.identity.ClusterFile.Home;
+import io.ottla.broker.identity.ClusterFile.Stay;
 import io.ottla.broker.time.GuardedClock;
 import io.ottla.disk.Disk;
 import io.ottla.replication.group.GroupSpec;
@@ -12,11 +13,11 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,12 +55,14 @@ public final class BrokerHomes {
   private final HomeInspector inspector;
   private final SetAside setAside;
   private final List<Path> dataDirectories;
-  private final List<GroupSpec> groups;
 
   /** Guards the fields below, and the files. */
   private final ReentrantLock lock = new ReentrantLock();
 
   private ClusterFile current;
+
+  /** The brokers whose directories were made or found when the cluster was opened. */
+  private final Set<Integer> first = new TreeSet<>();
 
   /** Whether the cluster has ended, so that its directories may be gone, or somebody else's. */
   private boolean hasEnded;
@@ -73,13 +76,13 @@ public final class BrokerHomes {
   /**
    * The disk and the data directories that hold a cluster's homes, and the cluster's clock.
    *
-   * @param onlyBroker the one broker that lives here, if the cluster is spread over several nodes
+   * @param isSpread whether the cluster is on several nodes, so that only some brokers live here
    */
   public record Storage(
-      Disk disk, GuardedClock clock, List<Path> dataDirectories, OptionalInt onlyBroker) {
+      Disk disk, GuardedClock clock, List<Path> dataDirectories, boolean isSpread) {
     /** Creates the storage of a cluster whose brokers all live here. */
     public Storage(Disk disk, GuardedClock clock, List<Path> dataDirectories) {
-      this(disk, clock, dataDirectories, OptionalInt.empty());
+      this(disk, clock, dataDirectories, false);
     }
   }
 
@@ -105,7 +108,7 @@ public final class BrokerHomes {
     this.inspector = new HomeInspector(storage.disk(), storage.dataDirectories(), groups);
     this.setAside = new SetAside(storage.disk(), storage.clock());
     this.dataDirectories = List.copyOf(storage.dataDirectories());
-    this.groups = List.copyOf(groups);
+
     this.current = HomeInspector.moved(file, storage.dataDirectories());
   }
 
@@ -124,17 +127,21 @@ public final class BrokerHomes {
    *
    * @param known whether these brokers were part of the cluster before, and have lost everything
    */
-  public void create(boolean known) throws IOException {
+  public void create(IntPredicate isHere, boolean known) throws IOException {
     lock.lock();
     try {
+      current.brokers().stream().map(Home::id).filter(isHere::test).forEach(first::add);
       List<Home> homes = new ArrayList<>();
       for (Home home : current.brokers()) {
         homes.add(
-            isHere(home)
+            first.contains(home.id())
                 ? home.startingFrom(0).movedTo(inspector.firstPlace(home.id()).toString()).started()
                 : home);
       }
       write(ClusterFile.ClusterStage.CREATING, homes);
+      if (first.isEmpty()) { // Otherwise the brokers' files make the cluster's directory durable.
+        storage.disk().createDirectoriesDurably(current.mainDirectory(dataDirectories));
+      }
       for (Home home : here()) {
         writeBroker(home.id());
         decided.put(home.id(), new HomeDecision.Start(known));
@@ -268,7 +275,11 @@ public final class BrokerHomes {
       if (unfinished.isPresent()) {
         throw new IOException(unfinished.get() + ": see ./ottla recover");
       }
-      Map<Integer, HomeFinding> found = findAll();
+      Map<Integer, HomeFinding> found = find(current.brokers());
+      if (storage.isSpread()) { // The others are looked at if they turn out to live here.
+        found.values().removeIf(each -> !(each instanceof HomeFinding.Own));
+      }
+      first.addAll(found.keySet());
       for (HomeFinding each : found.values()) {
         if (each instanceof HomeFinding.Failed(Path where, HomeRefusedException cause)) {
           throw cause;
@@ -303,7 +314,12 @@ public final class BrokerHomes {
     try {
       HomeDecision decision = decided.remove(id);
       if (decision == null) {
-        decision = decide(findAll(), Set.of(id), wholeElsewhere).get(id);
+        decision =
+            decide(
+                    find(storage.isSpread() ? List.of(current.home(id)) : current.brokers()),
+                    Set.of(id),
+                    wholeElsewhere)
+                .get(id);
       }
       return switch (decision) {
         case HomeDecision.Start(boolean known) -> known;
@@ -326,7 +342,62 @@ public final class BrokerHomes {
 
   private Path dataDirectory(int id) {
     String written = current.home(id).dataDirectory();
-    return written.isEmpty() ? inspector.firstPlace(id) : Path.of(written);
+    boolean isOfOtherMachine = storage.isSpread() && !dataDirectories.contains(Path.of(written));
+    return written.isEmpty() || isOfOtherMachine ? inspector.firstPlace(id) : Path.of(written);
+  }
+
+  /** Returns what the broker's directory here has to do with moves. */
+  public Stay stay(int id) {
+    return current().home(id).stay().orElse(new Stay(0, 0));
+  }
+
+  /** Notes durably that the broker stands still for a move. */
+  public void leave(int id, long move) throws IOException {
+    lock.lock();
+    try {
+      write(current.home(id).with(new Stay(stay(id).since(), move)));
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Makes this node the broker's home. May be repeated after a crash, for as long as the copy is
+   * there.
+   *
+   * @param copy becomes the broker's directory. If it does not exist, the next start rebuilds the
+   *     broker
+   */
+  public void takeIn(int id, long since, Path copy) throws IOException {
+    lock.lock();
+    try {
+      Path place = directory(id);
+      Disk disk = storage.disk();
+      setAside(id, "replaced");
+      decided.remove(id);
+      write(
+          current.home(id).remade(dataDirectory(id).toString()).started().with(new Stay(since, 0)));
+      if (disk.exists(copy)) {
+        brokerFiles.write(dataDirectory(id), copy, BrokerFile.of(current, id));
+        disk.rename(copy, place);
+        disk.forceDirectory(place.getParent());
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void write(Home changed) throws IOException {
+    List<Home> homes = new ArrayList<>(current.brokers());
+    homes.set(changed.id() - 1, changed);
+    write(current.state(), homes);
+  }
+
+  /** Sets a broker's directory aside, if there is one. */
+  public void setAside(int id, String reason) throws IOException {
+    if (storage.disk().exists(directory(id))) {
+      setAside.move(directory(id), reason);
+    }
   }
 
   /** Moves parts of a broker's directory out of it. Their paths are relative to it. */
@@ -340,7 +411,7 @@ public final class BrokerHomes {
    */
   public List<SetAsideDirectory> setAside() throws IOException {
     List<SetAsideDirectory> all = new ArrayList<>();
-    int brokers = groups.getFirst().memberBrokerIds().size();
+    int brokers = current().brokers().size();
     for (int id = 1; id <= brokers; id++) {
       for (Path dataDirectory : dataDirectories) {
         all.addAll(setAside.of(HomeInspector.place(dataDirectory, current(), id)));
@@ -349,13 +420,9 @@ public final class BrokerHomes {
     return all;
   }
 
-  private boolean isHere(Home home) {
-    return storage.onlyBroker().isEmpty() || storage.onlyBroker().getAsInt() == home.id();
-  }
-
   /** Returns the homes of the brokers that live on this node. */
   private List<Home> here() {
-    return current.brokers().stream().filter(this::isHere).toList();
+    return current.brokers().stream().filter(home -> first.contains(home.id())).toList();
   }
 
   private ClusterFile current() {
@@ -367,9 +434,9 @@ public final class BrokerHomes {
     }
   }
 
-  private Map<Integer, HomeFinding> findAll() throws NewerFormatException {
+  private Map<Integer, HomeFinding> find(List<Home> homes) throws NewerFormatException {
     Map<Integer, HomeFinding> found = new TreeMap<>();
-    for (Home home : here()) {
+    for (Home home : homes) {
       try {
         found.put(home.id(), inspector.find(current, home.id()));
       } catch (NewerFormatException e) {
@@ -433,6 +500,9 @@ public final class BrokerHomes {
         (id, finding) -> {
           String where = finding.dataDirectory().toString();
           Home home = homes.get(id - 1).movedTo(where);
+          if (!storage.isSpread()) {
+            home = home.with(null); // its entries would mean something else in the next deployment
+          }
           homes.set(id - 1, next(home, finding, own.contains(id)));
         });
     try {

@@ -1,5 +1,6 @@
 package io.ottla.broker.identity;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.ottla.broker.port.KafkaPorts;
 import io.ottla.metadata.ClusterIdentity;
 import io.ottla.metadata.ClusterIdentity.BrokerIdentity;
@@ -9,6 +10,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The content of {@code cluster.json}. Immutable.
@@ -39,6 +41,14 @@ public record ClusterFile(
    */
   public record Recovered(boolean isPending, long skippedTo) {}
 
+  /**
+   * The time of a broker on this node, in indexes of the deployment's group.
+   *
+   * @param since the entry with which the directory came here; 0 if it was made with the cluster
+   * @param leaving the last move for which the broker was stopped; 0 if there was none
+   */
+  public record Stay(long since, long leaving) {}
+
   /** The stages of a cluster's life. */
   public enum ClusterStage {
     CREATING,
@@ -58,8 +68,15 @@ public record ClusterFile(
    *     Then the generation before it is valid too.
    * @param dataDirectory the absolute path of the data directory that the broker lives in, or an
    *     empty string if it has none yet
+   * @param stay what the directory has to do with moves; empty if the broker has never come or left
    */
-  record Home(int id, UUID incarnation, long generation, boolean starting, String dataDirectory) {
+  record Home(
+      int id,
+      UUID incarnation,
+      long generation,
+      boolean starting,
+      String dataDirectory,
+      @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Stay> stay) {
     Home {
       Objects.requireNonNull(incarnation, "incarnation");
       Objects.requireNonNull(dataDirectory, "dataDirectory");
@@ -71,20 +88,25 @@ public record ClusterFile(
      * start.
      */
     Home startingFrom(long directoryGeneration) {
-      return new Home(id, incarnation, directoryGeneration + 1, true, dataDirectory);
+      return new Home(id, incarnation, directoryGeneration + 1, true, dataDirectory, stay);
     }
 
     Home started() {
-      return new Home(id, incarnation, generation, false, dataDirectory);
+      return new Home(id, incarnation, generation, false, dataDirectory, stay);
     }
 
     /** Returns the home for a broker that is recreated in this data directory. */
     Home remade(String where) {
-      return new Home(id, UUID.randomUUID(), Math.max(generation, 1) + 1, true, where);
+      return new Home(id, UUID.randomUUID(), Math.max(generation, 1) + 1, true, where, stay);
     }
 
     Home movedTo(String where) {
-      return new Home(id, incarnation, generation, starting, where);
+      return new Home(id, incarnation, generation, starting, where, stay);
+    }
+
+    Home with(@Nullable Stay next) {
+      return new Home(
+          id, incarnation, generation, starting, dataDirectory, Optional.ofNullable(next));
     }
   }
 
@@ -128,7 +150,7 @@ public record ClusterFile(
   static List<Home> newHomes(ClusterIdentity identity) {
     List<Home> homes = new ArrayList<>();
     for (BrokerIdentity broker : identity.brokers()) {
-      homes.add(new Home(broker.id(), UUID.randomUUID(), 0, false, ""));
+      homes.add(new Home(broker.id(), UUID.randomUUID(), 0, false, "", Optional.empty()));
     }
     return homes;
   }

@@ -34,7 +34,7 @@ final class ClusterSearch {
    */
   private static final int MAX_DIRECTORIES = 20_000;
 
-  private static final Pattern BROKER = Pattern.compile("broker-[1-9]");
+  private static final Pattern BROKER = Pattern.compile("broker-[1-9][0-9]?");
 
   /**
    * The pattern of a log directory's path segments. A directory with any other name does not belong

@@ -53,13 +53,28 @@ public final class NodeFiles {
    * of the node's file come last, so that a call after an interruption does the rest.
    */
   public void moveTo(Path directory) throws IOException {
-    for (Path path : List.of(agreement, paths.getLast(), paths.getFirst())) {
+    for (Path path : List.of(agreed(), agreement, paths.getLast(), paths.getFirst())) {
       if (disk.exists(path)) {
         disk.rename(path, directory.resolve(path.getFileName()));
       }
     }
     disk.forceDirectory(directory);
     disk.forceDirectory(agreement.toAbsolutePath().getParent());
+  }
+
+  /** Returns the last of what the nodes have agreed on; empty if it is missing or damaged here. */
+  public <T extends Record> Optional<T> readAgreed(Class<T> type) throws IOException {
+    return Copies.read(new SealedJson<>(disk, type), List.of(agreed())).whole().values().stream()
+        .findAny();
+  }
+
+  /** Keeps what the nodes have agreed on. It is durable when this returns. */
+  public <T extends Record> void writeAgreed(Class<T> type, T agreed) throws IOException {
+    new SealedJson<>(disk, type).write(List.of(agreed()), agreed);
+  }
+
+  private Path agreed() {
+    return agreement.resolveSibling(AGREEMENT + ".json");
   }
 
   /** Writes both copies. They are durable when this returns. */

@@ -53,7 +53,8 @@ final class SetAside {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC);
   private static final Pattern NAME =
-      Pattern.compile("broker-([1-9])\\.set-aside-([0-9]{4,9})-([0-9]{8}T[0-9]{6}Z)-([a-z0-9-]+)");
+      Pattern.compile(
+          "broker-([1-9][0-9]?)\\.set-aside-([0-9]{4,9})-([0-9]{8}T[0-9]{6}Z)-([a-z0-9-]+)");
 
   private final Disk disk;
   private final GuardedClock clock;

@@ -96,12 +96,13 @@ public final class GroupOffsets {
     long nowMs = cluster.clock().millis();
     List<Optional<RefusalCode>> refusals = new ArrayList<>();
     SortedMap<TopicPartition, CommittedOffset> offsets = new TreeMap<>();
+    LogBounds bounds = LeaderBounds.now(cluster);
     for (KafkaCommit commit : request.commits()) {
       switch (check(cluster, request.group(), commit)) {
         case Answer.Ok<Topic>(Topic topic) -> {
           refusals.add(Optional.empty());
           TopicPartition partition = new TopicPartition(topic.id(), commit.partition().partition());
-          offsets.put(partition, stored(new LeaderBounds(cluster), partition, commit, nowMs));
+          offsets.put(partition, stored(bounds, partition, commit, nowMs));
         }
         case Answer.Refused<Topic>(Refusal why) -> {
           if (why.code() == RefusalCode.NOT_READY) {
@@ -169,7 +170,7 @@ public final class GroupOffsets {
         () -> {
           Optional<GroupView> groups = coordinators.of(cluster, group).groups();
           return groups.isEmpty()
-              ? Answer.refused(GroupRefusals.noLeader("the coordinator of group " + group))
+              ? Answer.refused(GroupRefusals.noCoordinator(cluster, group))
               : Answer.ok(named(cluster, groups.get().group(group).orElse(Group.empty(group))));
         });
   }
@@ -185,7 +186,7 @@ public final class GroupOffsets {
         new TreeMap<>(
             Comparator.comparing(CommittedPartition::topic)
                 .thenComparingInt(CommittedPartition::partition));
-    LogBounds bounds = new LeaderBounds(cluster);
+    LogBounds bounds = LeaderBounds.now(cluster);
     group
         .offsets()
         .forEach(

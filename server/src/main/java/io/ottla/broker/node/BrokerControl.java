@@ -2,7 +2,7 @@ package io.ottla.broker.node;
 
 import java.util.UUID;
 
-/** Stops and starts the broker of a node, on behalf of another node. Thread-safe. */
+/** Stops and starts a broker of a node, on behalf of another node. Thread-safe. */
 @FunctionalInterface
 public interface BrokerControl {
   /** The actions on a broker. */
@@ -13,5 +13,5 @@ public interface BrokerControl {
   }
 
   /** Returns why it could not be done; empty if it is done. */
-  String control(UUID clusterId, BrokerAction action);
+  String control(UUID clusterId, int broker, BrokerAction action);
 }

@@ -1,8 +1,13 @@
 package io.ottla.broker.node;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.ottla.broker.identity.NodeFile;
+import io.ottla.broker.place.TopologyChange;
+import io.ottla.broker.place.TopologyChange.SettleCluster;
 import io.ottla.broker.port.KafkaPorts;
 import io.ottla.metadata.ClusterIdentity;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
@@ -17,6 +22,7 @@ import java.util.UUID;
  * @param node the number of the node that is meant; 0 if none is
  * @param tokens the new content of the file of tokens
  * @param kafkaPort the choice of ports for Kafka's clients, as {@link KafkaPorts} has it
+ * @param change the change of the topology, such as the homes of a new cluster
  */
 record DeploymentCommand(
     CommandKind kind,
@@ -24,7 +30,8 @@ record DeploymentCommand(
     Optional<ClusterIdentity> identity,
     int node,
     Optional<String> tokens,
-    OptionalInt kafkaPort) {
+    OptionalInt kafkaPort,
+    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<TopologyChange> change) {
   /** The kinds of commands. */
   enum CommandKind {
     /** Adds a cluster. It gets a number that no cluster ever had. */
@@ -38,27 +45,49 @@ record DeploymentCommand(
     /** Has the brokers of a cluster listen on other ports for Kafka's clients. */
     LISTEN,
     /** Replaces the tokens, if they are still those that the sender knew. */
-    TOKENS
+    TOKENS,
+    /** Changes the topology. */
+    PLACE
   }
 
   private static DeploymentCommand of(CommandKind kind, UUID id, int node) {
     return new DeploymentCommand(
-        kind, id, Optional.empty(), node, Optional.empty(), OptionalInt.empty());
+        kind, id, Optional.empty(), node, Optional.empty(), OptionalInt.empty(), Optional.empty());
   }
 
-  static DeploymentCommand create(ClusterIdentity identity, int kafkaPort) {
+  static DeploymentCommand create(ClusterIdentity identity, int kafkaPort, List<Integer> nodes) {
+    boolean isUsual =
+        nodes.equals(identity.brokers().stream().map(ClusterIdentity.BrokerIdentity::id).toList());
     return new DeploymentCommand(
         CommandKind.CREATE,
         identity.clusterId(),
         Optional.of(identity),
         0,
         Optional.empty(),
-        OptionalInt.of(kafkaPort));
+        OptionalInt.of(kafkaPort),
+        isUsual ? Optional.empty() : Optional.of(new SettleCluster(identity.clusterId(), nodes)));
+  }
+
+  static DeploymentCommand place(TopologyChange change) {
+    return new DeploymentCommand(
+        CommandKind.PLACE,
+        NodeFile.NONE,
+        Optional.empty(),
+        0,
+        Optional.empty(),
+        OptionalInt.empty(),
+        Optional.of(change));
   }
 
   static DeploymentCommand listenOn(UUID id, int kafkaPort) {
     return new DeploymentCommand(
-        CommandKind.LISTEN, id, Optional.empty(), 0, Optional.empty(), OptionalInt.of(kafkaPort));
+        CommandKind.LISTEN,
+        id,
+        Optional.empty(),
+        0,
+        Optional.empty(),
+        OptionalInt.of(kafkaPort),
+        Optional.empty());
   }
 
   static DeploymentCommand delete(UUID id) {
@@ -80,7 +109,8 @@ record DeploymentCommand(
         Optional.empty(),
         0,
         Optional.of(after),
-        OptionalInt.empty());
+        OptionalInt.empty(),
+        Optional.empty());
   }
 
   /** Tells two contents of the file of tokens apart. */

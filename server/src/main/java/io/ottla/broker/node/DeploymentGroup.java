@@ -2,6 +2,7 @@ package io.ottla.broker.node;
 
 import io.ottla.broker.identity.NodeFile;
 import io.ottla.broker.identity.NodeFiles;
+import io.ottla.broker.layout.ClusterLayout;
 import io.ottla.broker.node.DeploymentState.Result;
 import io.ottla.replication.RaftBroker;
 import io.ottla.replication.group.GroupSpec;
@@ -13,6 +14,7 @@ import io.ottla.replication.replica.LedGroup;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -30,13 +32,15 @@ import org.slf4j.LoggerFactory;
 /**
  * The Raft group in which the nodes keep the list of clusters. The node that leads it leads the
  * deployment. Thread-safe.
+ *
+ * <p>The group has at most three members, the votes, and each has a home like a broker. A vote that
+ * comes to this node is rebuilt from the other two.
  */
 final class DeploymentGroup implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DeploymentGroup.class);
   private static final int GROUP = 0;
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private final int node;
   private final ClusterNetwork network;
   private final Runnable onChange;
   private volatile DeploymentView view = DeploymentView.EMPTY;
@@ -47,19 +51,38 @@ final class DeploymentGroup implements AutoCloseable {
   private final AtomicBoolean restarting = new AtomicBoolean();
   private boolean closed;
 
+  /** The vote that this node has; null if it has none. Replaced under the monitor. */
+  private volatile @Nullable OwnVote vote;
+
+  /**
+   * @param since the stay of the vote, as {@link HomeNode} has it
+   */
+  record OwnVote(int number, long since) {
+    Path directory(NodeConfig config) {
+      return config.directory().resolve(NodeFiles.AGREEMENT + (since == 0 ? "" : "-" + since));
+    }
+  }
+
   /**
    * Creates the group; {@link #start} then starts this node's replica.
    *
    * @param onChange called after each change of the leader or of the list; must not block
    */
   DeploymentGroup(NodeFile file, Runnable onChange) {
-    this.node = file.id();
+
     this.onChange = onChange;
     UUID deployment = file.deploymentId();
     UUID group = UUID.nameUUIDFromBytes((deployment + "/nodes").getBytes(StandardCharsets.UTF_8));
     this.network =
-        new ClusterNetwork(deployment, List.of(new GroupSpec(GROUP, group, file.ids(), 1)));
-    network.leadAllBy(() -> 0);
+        new ClusterNetwork(
+            deployment,
+            List.of(
+                new GroupSpec(
+                    GROUP,
+                    group,
+                    file.ids().stream().limit(ClusterLayout.CELL_BROKERS).toList(),
+                    1)));
+    network.keepLeaders();
     network.group(GROUP).onLeadershipChange(onChange);
   }
 
@@ -68,14 +91,17 @@ final class DeploymentGroup implements AutoCloseable {
    *
    * @param known whether this node has taken part before, so that whatever is missing is lost
    */
-  synchronized void start(NodeConfig config, boolean known) throws IOException {
+  synchronized void start(NodeConfig config, OwnVote own, boolean known) throws IOException {
+    if (closed) {
+      return;
+    }
     Optional<DeploymentView> first =
         FirstAgreement.read(config.disk(), config.directory(), network.clusterId());
     broker =
         RaftBroker.start(
             new RaftBrokerConfig(
-                node,
-                config.directory().resolve(NodeFiles.AGREEMENT),
+                own.number(),
+                own.directory(config),
                 network,
                 config.disk(),
                 config.clock(),
@@ -83,6 +109,21 @@ final class DeploymentGroup implements AutoCloseable {
                 known),
             _ -> new DeploymentState(first, this::publish),
             (_, reason, cause) -> failed(config, reason, cause));
+    vote = own;
+  }
+
+  Optional<OwnVote> vote() {
+    return Optional.ofNullable(vote);
+  }
+
+  /** Ends this node's replica. Its few files stay, and are never opened for another stay. */
+  synchronized void stop() {
+    RaftBroker now = broker;
+    broker = null;
+    vote = null;
+    if (now != null) {
+      now.stop();
+    }
   }
 
   /**
@@ -107,12 +148,13 @@ final class DeploymentGroup implements AutoCloseable {
 
   private synchronized boolean hasStartedAgain(NodeConfig config) {
     RaftBroker failed = broker;
-    if (closed || failed == null) {
+    OwnVote own = vote;
+    if (closed || failed == null || own == null) {
       return true;
     }
     try {
       failed.crash();
-      start(config, true);
+      start(config, own, true);
       LOG.info("this node can lead again");
       return true;
     } catch (IOException | RuntimeException | Error e) {
@@ -142,8 +184,8 @@ final class DeploymentGroup implements AutoCloseable {
 
   /** Returns whether this node has everything that was agreed on when it last heard a leader. */
   boolean isWhole() {
-    return network
-        .broker(node)
+    return vote()
+        .flatMap(own -> network.broker(own.number()))
         .map(link -> link.status(GROUP))
         .filter(status -> status.running() && status.upToDate())
         .isPresent();
@@ -159,21 +201,24 @@ final class DeploymentGroup implements AutoCloseable {
     return group().stillLeads(longest);
   }
 
-  /** Returns the node that leads; empty while this node knows none. */
-  OptionalInt leadingNode() {
-    if (isLeading()) {
-      return OptionalInt.of(node);
-    }
-    OptionalInt known = network.knownLeader(GROUP);
-    return known.isPresent() && known.getAsInt() == node ? OptionalInt.empty() : known;
+  /** Returns the vote that leads, as far as the replica here knows. */
+  OptionalInt leadingVote() {
+    return network.knownLeader(GROUP);
   }
+
+  /** Returns the term in which this node leads; 0 if it does not. */
+  long leadingTerm() {
+    return group().leadership().map(Leadership::term).orElse(0L);
+  }
+
+  record AppliedCommand(long index, Result result) {}
 
   /**
    * Submits a command, if this node leads.
    *
    * @throws IOException if it is not known to be committed
    */
-  Result submit(DeploymentCommand command, Duration longest)
+  AppliedCommand submit(DeploymentCommand command, Duration longest)
       throws IOException, InterruptedException {
     Leadership leadership =
         group().leadership().orElseThrow(() -> new IOException("this node does not lead"));
@@ -183,7 +228,8 @@ final class DeploymentGroup implements AutoCloseable {
               .submit(leadership.term(), ByteBuffer.wrap(NodeJson.write(command)))
               .get(longest.toNanos(), TimeUnit.NANOSECONDS);
       return switch (outcome) {
-        case RoundOutcome.Applied applied -> (Result) applied.result();
+        case RoundOutcome.Applied applied ->
+            new AppliedCommand(applied.index(), (Result) applied.result());
         case RoundOutcome.NotAppended refused -> throw new IOException(refused.reason());
         case RoundOutcome.Unknown unknown -> throw new IOException(unknown.reason());
       };
@@ -202,7 +248,7 @@ final class DeploymentGroup implements AutoCloseable {
     }
   }
 
-  /** Hands the leadership to this node. */
+  /** Hands the leadership to this vote. */
   void handTo(int other) {
     RaftBroker now = broker;
     if (now != null) {
@@ -213,9 +259,6 @@ final class DeploymentGroup implements AutoCloseable {
   @Override
   public synchronized void close() throws IOException {
     closed = true;
-    RaftBroker now = broker;
-    if (now != null) {
-      now.stop();
-    }
+    stop();
   }
 }

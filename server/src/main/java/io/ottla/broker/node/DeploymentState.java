@@ -1,6 +1,8 @@
 package io.ottla.broker.node;
 
 import io.ottla.broker.node.DeploymentView.Listed;
+import io.ottla.broker.place.TopologyChange;
+import io.ottla.broker.place.TopologyChange.SettleCluster;
 import io.ottla.metadata.ClusterIdentity;
 import io.ottla.replication.group.Entry;
 import io.ottla.replication.group.ReplicatedState;
@@ -63,10 +65,18 @@ final class DeploymentState implements ReplicatedState {
     switch (command.kind()) {
       case CREATE -> {
         ClusterIdentity wanted = command.identity().orElseThrow();
-        result = create(wanted);
+        List<Integer> usual =
+            wanted.brokers().stream().map(ClusterIdentity.BrokerIdentity::id).toList();
+        result =
+            refusal(command.change().orElse(new SettleCluster(wanted.clusterId(), usual)))
+                .orElseGet(() -> create(wanted));
         if (result.refusal().isEmpty() && view.cluster(wanted.clusterId()).isEmpty()) {
-          next = view.with(result.identity().orElseThrow(), command.kafkaPort());
+          next = placed(command, entry).with(result.identity().orElseThrow(), command.kafkaPort());
         }
+      }
+      case PLACE -> {
+        result = refusal(command.change().orElseThrow()).orElse(result);
+        next = result.refusal().isEmpty() ? placed(command, entry) : view;
       }
       case DELETE -> next = isListed(command) ? view.without(command.id()) : view;
       case LISTEN -> next = view.listeningOn(command.id(), command.kafkaPort());
@@ -87,6 +97,19 @@ final class DeploymentState implements ReplicatedState {
     }
     publish(next.at(entry.index()));
     return result;
+  }
+
+  private Optional<Result> refusal(TopologyChange change) {
+    return view.topology()
+        .refusal(change, view.brokers())
+        .map(reason -> new Result(reason, Optional.empty()));
+  }
+
+  private DeploymentView placed(DeploymentCommand command, Entry entry) {
+    return command
+        .change()
+        .map(change -> view.with(view.topology().after(change, entry.index())))
+        .orElse(view);
   }
 
   private boolean isListed(DeploymentCommand command) {

@@ -1,6 +1,10 @@
 package io.ottla.broker.node;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.ottla.broker.identity.NodeFile;
+import io.ottla.broker.layout.ClusterLayout;
+import io.ottla.broker.place.BrokerName;
+import io.ottla.broker.place.Topology;
 import io.ottla.broker.port.KafkaPorts;
 import io.ottla.metadata.ClusterIdentity;
 import java.util.ArrayList;
@@ -22,6 +26,7 @@ import java.util.function.UnaryOperator;
  *     if the cluster is named here, and never because it is missing elsewhere
  * @param replacements the nodes that took the place of lost ones, in this order
  * @param tokens the content of the file of tokens that all nodes have; empty if none was shared
+ * @param changed the topology; empty while it is that of the founding
  */
 public record DeploymentView(
     long appliedIndex,
@@ -29,10 +34,11 @@ public record DeploymentView(
     List<Listed> clusters,
     List<UUID> deleted,
     List<Replacement> replacements,
-    String tokens) {
+    String tokens,
+    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Topology> changed) {
   /** The view before any entry. */
   public static final DeploymentView EMPTY =
-      new DeploymentView(-1, 0, List.of(), List.of(), List.of(), "");
+      new DeploymentView(-1, 0, List.of(), List.of(), List.of(), "", Optional.empty());
 
   /** A node that has taken the place of another one with the same number. */
   public record Replacement(int node, UUID by) {}
@@ -57,27 +63,57 @@ public record DeploymentView(
     }
   }
 
+  public Topology topology() {
+    return changed.orElse(Topology.FOUNDED);
+  }
+
+  /** Returns the three votes, and the brokers of all clusters. */
+  public List<BrokerName> brokers() {
+    List<BrokerName> all = new ArrayList<>();
+    ClusterLayout.cell(1).forEach(vote -> all.add(new BrokerName(BrokerName.VOTERS, vote)));
+    for (Listed listed : clusters) {
+      listed
+          .identity()
+          .brokers()
+          .forEach(broker -> all.add(new BrokerName(listed.identity().clusterId(), broker.id())));
+    }
+    return all;
+  }
+
+  DeploymentView with(Topology next) {
+    return new DeploymentView(
+        appliedIndex,
+        nextClusterNumber,
+        clusters,
+        deleted,
+        replacements,
+        tokens,
+        Optional.of(next));
+  }
+
   /** Returns the cluster with this id. */
   public Optional<Listed> cluster(UUID id) {
     return clusters.stream().filter(each -> each.identity().clusterId().equals(id)).findFirst();
   }
 
   /**
-   * Returns the file of a node with the replacements that it does not have yet. The file stays as
-   * it is while an older view is replayed, and if the node itself has lost its place.
+   * Returns the file of a node with the new nodes that it does not have yet. The file stays as it
+   * is while an older view is replayed, and if the node itself has lost its place.
    */
   NodeFile renewed(NodeFile file) {
-    if (replacements.size() <= file.replaced().size()) {
+    List<UUID> nodes = new ArrayList<>(file.nodes());
+    nodes.addAll(topology().joined().tailMap(nodes.size() + 1).values());
+    if (replacements.size() <= file.replaced().size() && nodes.size() == file.nodes().size()) {
       return file;
     }
-    List<UUID> nodes = new ArrayList<>(file.nodes());
     replacements.forEach(each -> nodes.set(each.node() - 1, each.by()));
     List<Integer> replaced = replacements.stream().map(Replacement::node).toList();
     return nodes.contains(file.uuid()) ? file.memberOf(file.deploymentId(), nodes, replaced) : file;
   }
 
   DeploymentView at(long index) {
-    return new DeploymentView(index, nextClusterNumber, clusters, deleted, replacements, tokens);
+    return new DeploymentView(
+        index, nextClusterNumber, clusters, deleted, replacements, tokens, changed);
   }
 
   DeploymentView with(ClusterIdentity added, OptionalInt kafkaPort) {
@@ -89,7 +125,8 @@ public record DeploymentView(
         more,
         deleted,
         replacements,
-        tokens);
+        tokens,
+        changed);
   }
 
   DeploymentView without(UUID id) {
@@ -97,11 +134,18 @@ public record DeploymentView(
     gone.add(id);
     List<Listed> left =
         clusters.stream().filter(each -> !each.identity().clusterId().equals(id)).toList();
-    return new DeploymentView(appliedIndex, nextClusterNumber, left, gone, replacements, tokens);
+    return new DeploymentView(
+        appliedIndex,
+        nextClusterNumber,
+        left,
+        gone,
+        replacements,
+        tokens,
+        changed.map(all -> all.without(id)));
   }
 
   DeploymentView madeOn(UUID id, int node) {
-    return changed(
+    return withCluster(
         id,
         each -> {
           Set<Integer> nodes = new LinkedHashSet<>(each.madeOn());
@@ -111,26 +155,27 @@ public record DeploymentView(
   }
 
   DeploymentView listeningOn(UUID id, OptionalInt kafkaPort) {
-    return changed(id, each -> new Listed(each.identity(), each.madeOn(), kafkaPort));
+    return withCluster(id, each -> new Listed(each.identity(), each.madeOn(), kafkaPort));
   }
 
-  private DeploymentView changed(UUID id, UnaryOperator<Listed> change) {
-    List<Listed> changed =
+  private DeploymentView withCluster(UUID id, UnaryOperator<Listed> change) {
+    List<Listed> all =
         clusters.stream()
             .map(each -> each.identity().clusterId().equals(id) ? change.apply(each) : each)
             .toList();
     return new DeploymentView(
-        appliedIndex, nextClusterNumber, changed, deleted, replacements, tokens);
+        appliedIndex, nextClusterNumber, all, deleted, replacements, tokens, changed);
   }
 
   DeploymentView withTokens(String next) {
     return new DeploymentView(
-        appliedIndex, nextClusterNumber, clusters, deleted, replacements, next);
+        appliedIndex, nextClusterNumber, clusters, deleted, replacements, next, changed);
   }
 
   DeploymentView replaced(int node, UUID by) {
     List<Replacement> more = new ArrayList<>(replacements);
     more.add(new Replacement(node, by));
-    return new DeploymentView(appliedIndex, nextClusterNumber, clusters, deleted, more, tokens);
+    return new DeploymentView(
+        appliedIndex, nextClusterNumber, clusters, deleted, more, tokens, changed);
   }
 }

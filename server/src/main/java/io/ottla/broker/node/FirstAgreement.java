@@ -43,7 +43,8 @@ record FirstAgreement(UUID nonce, DeploymentView view) {
         clusters.stream().map(each -> new Listed(each, all, OptionalInt.empty())).toList();
     return new FirstAgreement(
         UUID.randomUUID(),
-        new DeploymentView(-1, nextClusterNumber, listed, List.of(), List.of(), tokens));
+        new DeploymentView(
+            -1, nextClusterNumber, listed, List.of(), List.of(), tokens, Optional.empty()));
   }
 
   /** Writes the file durably. Returns the id of the deployment that is founded with it. */

@@ -1,8 +1,8 @@
 package io.ottla.broker.node;
 
-import io.ottla.broker.growth.Arrival;
 import io.ottla.broker.identity.NodeFile;
 import io.ottla.broker.identity.NodeFiles;
+import io.ottla.broker.move.Arrival;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -70,7 +70,9 @@ final class Founding {
       // The node whose place this one takes may have voted. All others must refuse it by now.
       List<String> unaware = new ArrayList<>();
       for (int other = 1; other <= word.nodes().size(); other++) {
-        if (other != id && !aware.contains(word.nodes().get(other - 1))) {
+        if (other != id
+            && !word.view().removed().contains(other)
+            && !aware.contains(word.nodes().get(other - 1))) {
           unaware.add("node " + other);
         }
       }
@@ -89,10 +91,20 @@ final class Founding {
     if (!deployments.isEmpty()) {
       return new FoundingStep(
           own,
-          "the deployment does not know this node, whose data directory is new. If it is to take"
-              + " the place of a lost node N: ./ottla node replace N");
+          "the deployment does not know this node, whose data directory is new. It is taken in once"
+              + " all other nodes answer. If it is to take the place of a lost node N: ./ottla node"
+              + " replace N");
     }
-    return found(own, words);
+    return isListed(own, words)
+        ? found(own, words)
+        : new FoundingStep(own, "waiting for a deployment at " + String.join(", ", config.join()));
+  }
+
+  /** Returns whether the list has this node, under its own address or another one. */
+  private boolean isListed(NodeFile own, Map<String, NodeWord> words) {
+    return config.join().contains(config.own())
+        || addresses(words, word -> word.uuid().equals(own.uuid())).stream()
+            .anyMatch(config.join()::contains);
   }
 
   private FoundingStep found(NodeFile own, Map<String, NodeWord> words) throws IOException {

@@ -1,9 +1,9 @@
 package io.ottla.broker.node;
 
-import io.ottla.broker.growth.Arrival;
-import io.ottla.broker.growth.BrokerOffer;
-import io.ottla.broker.growth.SingleServer;
 import io.ottla.broker.identity.NodeFile;
+import io.ottla.broker.move.Arrival;
+import io.ottla.broker.move.BrokerOffer;
+import io.ottla.broker.move.SingleServer;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

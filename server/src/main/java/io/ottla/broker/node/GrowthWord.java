@@ -1,7 +1,7 @@
 package io.ottla.broker.node;
 
-import io.ottla.broker.growth.Arrival;
 import io.ottla.broker.identity.NodeFile;
+import io.ottla.broker.move.Arrival;
 import java.util.UUID;
 
 /**

@@ -1,10 +1,10 @@
 package io.ottla.broker.node;
 
-import io.ottla.broker.growth.BrokerOffer;
-import io.ottla.broker.growth.OfferService;
-import io.ottla.broker.growth.RemoteOffer;
 import io.ottla.broker.identity.NodeFile;
 import io.ottla.broker.identity.NodeFiles;
+import io.ottla.broker.move.BrokerOffer;
+import io.ottla.broker.move.OfferService;
+import io.ottla.broker.move.RemoteOffer;
 import io.ottla.peer.PeerConnection;
 import io.ottla.peer.PeerServer;
 import java.io.IOException;

@@ -57,7 +57,11 @@ final class NodeCalls implements PeerService {
     /** Asks a node for the segments of a partition. */
     LAYOUT(16),
     /** Asks a node for the digest of a segment. */
-    DIGEST(17);
+    DIGEST(17),
+    /** Does the same as {@link #WHO}, and says that the word of the caller has changed. */
+    NEWS(18),
+    /** Asks one of the {@link NodeQuestions}. */
+    QUESTION(19);
 
     private final int kind;
 

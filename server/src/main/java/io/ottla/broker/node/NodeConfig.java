@@ -6,6 +6,7 @@ import io.ottla.replication.group.ReplicationSettings;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -14,7 +15,8 @@ import java.util.Optional;
  * The configuration of one node among others. Immutable.
  *
  * @param own the address on which this node listens for the others, as {@code host:port}
- * @param join the addresses of all founding nodes, this one included; the same on each node
+ * @param join the addresses of all founding nodes, this one included; the same on each of them. A
+ *     later node names any others
  * @param tls this node's identity among its peers; empty in private networks without TLS
  * @param url where clients reach this node
  * @param directories the data directories; what belongs to the node itself is in the first
@@ -30,10 +32,21 @@ public record NodeConfig(
     FirstTokens tokens,
     Disk disk,
     InstantSource clock,
-    ReplicationSettings settings) {
+    ReplicationSettings settings,
+    NodePolicy policy) {
   public NodeConfig {
     join = join.stream().distinct().sorted().toList();
     directories = List.copyOf(directories);
+  }
+
+  /**
+   * What decides where brokers go.
+   *
+   * @param zone the name of the nodes that may fail together with this one
+   * @param lostAfter the silence after which a node's brokers are made again elsewhere
+   */
+  public record NodePolicy(String zone, Duration lostAfter) {
+    public static final NodePolicy USUAL = new NodePolicy("", Duration.ofMinutes(30));
   }
 
   /** Reads the tokens that a server had before there were other nodes. */

@@ -2,6 +2,8 @@ package io.ottla.broker.node;
 
 import io.ottla.broker.identity.NodeFile;
 import io.ottla.broker.identity.NodeStarts;
+import io.ottla.broker.layout.ClusterLayout;
+import io.ottla.broker.place.HomeNode;
 import io.ottla.peer.PeerClient;
 import io.ottla.peer.PeerServer;
 import io.ottla.peer.PeerTls;
@@ -16,13 +18,13 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The links between one cluster's broker here and those on the other nodes. Thread-safe; the
+ * The links between one cluster's brokers here and the others of their cells. Thread-safe; the
  * monitor guards all fields.
  *
  * <p>Always true: brokers speak only with nodes that have their place now, and only with the start
  * of each that was seen last ({@link Witness}). Each service is named after the starts of both
- * nodes. So if a node that was replaced comes back, or an older copy of a node, nobody takes its
- * entries or votes, and nobody asks for them.
+ * nodes, and the stays of both brokers. So if a node or a broker that was replaced comes back, or
+ * an older copy of a node, nobody takes its entries or votes, and nobody asks for them.
  */
 public final class NodeLinks implements AutoCloseable {
   /** The time after which entries without a reply are sent again, over another connection. */
@@ -33,10 +35,14 @@ public final class NodeLinks implements AutoCloseable {
   private final NodeWatch watch;
   private final Optional<PeerTls> tls;
   private final Map<Integer, Link> links = new HashMap<>();
+  private List<HomeNode> homes = List.of();
+  private NodeFile file;
   private boolean closed;
 
-  /** The link to one node. */
-  private record Link(Runs runs, RemoteLink remote, String service) {}
+  /** The link to one broker. */
+  private record Link(LinkEnds ends, RemoteLink remote, String service) {}
+
+  private record LinkEnds(int own, long ownSince, HomeNode other, Runs runs) {}
 
   /** The ids of the starts of this node and of another one. */
   private record Runs(UUID own, UUID other) {
@@ -50,7 +56,13 @@ public final class NodeLinks implements AutoCloseable {
     }
   }
 
-  NodeLinks(ClusterNetwork cluster, PeerServer server, NodeWatch watch, Optional<PeerTls> tls) {
+  NodeLinks(
+      ClusterNetwork cluster,
+      PeerServer server,
+      NodeWatch watch,
+      Optional<PeerTls> tls,
+      NodeFile file) {
+    this.file = file;
     this.cluster = cluster;
     this.server = server;
     this.watch = watch;
@@ -59,36 +71,62 @@ public final class NodeLinks implements AutoCloseable {
 
   /** Connects with the nodes that have their places now, and with no others. */
   synchronized void renew(NodeFile own) {
-    if (closed) {
-      return;
-    }
-    List<UUID> nodes = own.nodes();
-    for (int other = 1; other <= nodes.size(); other++) {
-      Runs now = Runs.of(own.starts(), nodes.get(other - 1));
+    file = own;
+    renew(homes);
+  }
+
+  /**
+   * Connects with these homes, and with no others. No broker may run here that they do not name.
+   */
+  public synchronized void renew(List<HomeNode> now) {
+    homes = now;
+    for (int other = 1; other <= now.size() && !closed; other++) {
+      Optional<LinkEnds> ends = endsFor(other);
       Link before = links.get(other);
-      if (other == own.id() || (before != null && before.runs().equals(now))) {
+      if (ends.equals(Optional.ofNullable(before).map(Link::ends))) {
         continue;
       }
-      // There is a link at each moment: a rebuild must see that a broker exists and is silent.
-      links.put(other, connect(own.id(), other, now));
       if (before != null) {
-        end(before);
+        server.end(before.service());
+        links.remove(other);
+      }
+      // There is a link at each moment: a rebuild must see that a broker exists and is silent.
+      if (ends.isPresent()) {
+        links.put(other, connect(other, ends.get()));
+      }
+      if (before != null) {
+        before.remote().close();
       }
     }
   }
 
-  private Link connect(int own, int other, Runs runs) {
-    String service = name(own, runs.own(), runs.other());
-    if (!runs.equals(Runs.NONE)) {
-      server.serve(service, new RaftInbox(cluster, own));
-    }
-    PeerClient client =
-        new PeerClient(() -> watch.addressOf(other), tls, name(other, runs.other(), runs.own()));
-    return new Link(runs, RemoteLink.connect(cluster, own, other, client, REPLY_LIMIT), service);
+  private Optional<LinkEnds> endsFor(int other) {
+    HomeNode home = homes.get(other - 1);
+    Runs runs =
+        home.node() > file.nodes().size()
+            ? Runs.NONE
+            : Runs.of(file.starts(), file.nodes().get(home.node() - 1));
+    return ClusterLayout.cell(other).stream()
+        .filter(
+            own -> own != other && own <= homes.size() && homes.get(own - 1).node() == file.id())
+        .findAny()
+        .map(own -> new LinkEnds(own, homes.get(own - 1).since(), home, runs));
   }
 
-  private String name(int broker, UUID called, UUID caller) {
-    return RaftInbox.name(cluster.clusterId(), broker) + "/" + called + "/" + caller;
+  private Link connect(int other, LinkEnds ends) {
+    String here = "/" + ends.runs().own() + "/" + ends.ownSince();
+    String there = "/" + ends.runs().other() + "/" + ends.other().since();
+    String service = RaftInbox.name(cluster.clusterId(), ends.own()) + here + there;
+    if (!ends.runs().equals(Runs.NONE)) {
+      server.serve(service, new RaftInbox(cluster, ends.own()));
+    }
+    PeerClient client =
+        new PeerClient(
+            () -> watch.addressOf(ends.other().node()),
+            tls,
+            RaftInbox.name(cluster.clusterId(), other) + there + here);
+    return new Link(
+        ends, RemoteLink.connect(cluster, ends.own(), other, client, REPLY_LIMIT), service);
   }
 
   private void end(Link link) {

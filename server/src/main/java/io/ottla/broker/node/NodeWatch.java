@@ -4,6 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.broker.identity.NodeFile;
 import io.ottla.broker.identity.NodeStarts;
+import io.ottla.broker.layout.ClusterLayout;
+import io.ottla.loop.Activity;
+import io.ottla.loop.Nudge;
 import io.ottla.peer.PeerClient;
 import io.ottla.peer.PeerConnection;
 import io.ottla.peer.PeerTls;
@@ -16,17 +19,19 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,7 +42,9 @@ import org.slf4j.LoggerFactory;
  * are there. They are then asked as well. So a node that has moved to another machine is found
  * there, if it knows one of the others.
  *
- * <p>An answer counts for two seconds, and for longer if it was slow.
+ * <p>An answer counts for two seconds, and for longer if it was slow. More than three nodes ask
+ * each other less often, and their answers count for longer. A node with news does not wait to be
+ * asked: see {@link #tell}.
  */
 final class NodeWatch implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeWatch.class);
@@ -50,7 +57,7 @@ final class NodeWatch implements AutoCloseable {
   private static final long COMPLAIN_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** The most addresses that are asked at once. */
-  private static final int MOST_ADDRESSES = 32;
+  private static final int MOST_ADDRESSES = 4 * Nodes.MOST;
 
   /** A learned address at which nobody has answered for so long is given up. */
   private static final long FORGET_NANOS = TimeUnit.MINUTES.toNanos(10);
@@ -58,7 +65,10 @@ final class NodeWatch implements AutoCloseable {
   private final byte[] own;
   private final List<String> given;
   private final Optional<PeerTls> tls;
-  private final Set<String> asked = ConcurrentHashMap.newKeySet();
+  private final Map<String, Nudge> asked = new ConcurrentHashMap<>();
+  private final AtomicLong told = new AtomicLong();
+  private final Map<UUID, LastWord> byNode = new ConcurrentHashMap<>();
+  private volatile Runnable onWord = () -> {};
   private final Map<String, LastWord> heard = new ConcurrentHashMap<>();
 
   /** Why the last question failed, by given address. */
@@ -70,14 +80,14 @@ final class NodeWatch implements AutoCloseable {
   private volatile boolean closed;
 
   /** A node's last answer. */
-  private record LastWord(String address, NodeWord word, long atNanos, long tookNanos) {
+  private record LastWord(String address, NodeWord word, long atNanos, long holdsNanos) {
     /** The time of the node's clock now, in milliseconds since 1970. */
     long clockMs(long nowNanos) {
       return word.nowMs() + TimeUnit.NANOSECONDS.toMillis(nowNanos - atNanos);
     }
 
     boolean isRecent() {
-      return System.nanoTime() - atNanos < WORD_HOLDS_NANOS + 2 * tookNanos;
+      return System.nanoTime() - atNanos < holdsNanos;
     }
   }
 
@@ -93,6 +103,26 @@ final class NodeWatch implements AutoCloseable {
     this.tls = tls;
   }
 
+  /** Has all nodes ask this one at once, since its word has changed. Never blocks. */
+  void tell() {
+    told.incrementAndGet();
+    asked.values().forEach(Nudge::give);
+  }
+
+  /** Asks at this address at once. */
+  void askNow(String address) {
+    Optional.ofNullable(asked.get(address)).ifPresent(Nudge::give);
+  }
+
+  /** Calls the listener after each answer. It must not block. */
+  void onWord(Runnable listener) {
+    onWord = listener;
+  }
+
+  private long pauseNanos() {
+    return members.size() > ClusterLayout.CELL_BROKERS ? 4 * ASK_EVERY_NANOS : ASK_EVERY_NANOS;
+  }
+
   void start() {
     given.forEach(this::watch);
   }
@@ -103,9 +133,9 @@ final class NodeWatch implements AutoCloseable {
     isTrusted = now.starts()::trusts;
   }
 
-  /** Waits until a node has answered since the last call, or until the next question is due. */
+  /** Waits until a node tells of another start, or until the next question is due. */
   void awaitNews() throws InterruptedException {
-    var _ = news.tryAcquire(ASK_EVERY_NANOS, TimeUnit.NANOSECONDS);
+    var _ = news.tryAcquire(pauseNanos(), TimeUnit.NANOSECONDS);
     news.drainPermits();
   }
 
@@ -126,7 +156,8 @@ final class NodeWatch implements AutoCloseable {
   }
 
   private void watch(String address) {
-    if (asked.add(address)) {
+    if (!asked.containsKey(address)
+        && asked.putIfAbsent(address, new Nudge(Activity.CONSTANT)) == null) {
       Thread.ofVirtual().name("node-watch-" + address).start(() -> ask(address));
     }
   }
@@ -135,21 +166,24 @@ final class NodeWatch implements AutoCloseable {
     InetSocketAddress target = NodeConfig.address(address);
     boolean isGiven = given.contains(address);
     boolean hasComplained = false;
+    long toldThere = 0;
     long answeredNanos = System.nanoTime();
     try (PeerClient client = new PeerClient(() -> target, tls, NodeCalls.NAME)) {
       while (!closed && (isGiven || System.nanoTime() - answeredNanos < FORGET_NANOS)) {
         try {
           long askedNanos = System.nanoTime();
-          var answer = client.call(NodeCalls.NodeCall.WHO.frame(own), CALL_LIMIT);
+          long toldNow = told.get();
+          var call = toldNow == toldThere ? NodeCalls.NodeCall.WHO : NodeCalls.NodeCall.NEWS;
+          var answer = client.call(call.frame(own), CALL_LIMIT);
+          toldThere = toldNow;
           NodeWord word = NodeJson.readWord(answer.body());
           answeredNanos = System.nanoTime();
-          heard.put(
-              address, new LastWord(address, word, answeredNanos, answeredNanos - askedNanos));
+          long holdsNanos =
+              WORD_HOLDS_NANOS + pauseNanos() - ASK_EVERY_NANOS + 2 * (answeredNanos - askedNanos);
+          note(new LastWord(address, word, answeredNanos, holdsNanos));
           failures.remove(address);
           hasComplained = false;
-          if (news.availablePermits() == 0) {
-            news.release();
-          }
+
           for (String other : word.peers()) {
             learn(other);
           }
@@ -163,11 +197,27 @@ final class NodeWatch implements AutoCloseable {
             }
           }
         }
-        LockSupport.parkNanos(ASK_EVERY_NANOS);
+        asked.get(address).await(Duration.ofNanos(pauseNanos()));
       }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
     asked.remove(address);
     heard.remove(address);
+  }
+
+  private void note(LastWord last) {
+    LastWord before = heard.put(last.address(), last);
+    NodeStarts starts = last.word().starts();
+    if (members.contains(last.word().uuid())) {
+      byNode.put(last.word().uuid(), last);
+    }
+    if (before == null
+        || !before.word().starts().seenRuns().equals(starts.seenRuns())
+        || !before.word().starts().now().run().equals(starts.now().run())) {
+      news.release();
+    }
+    onWord.run();
   }
 
   /**
@@ -207,6 +257,14 @@ final class NodeWatch implements AutoCloseable {
     return heard.values().stream().filter(LastWord::isRecent).map(LastWord::address).toList();
   }
 
+  /** Returns the addresses at which nodes of a deployment have answered. */
+  List<String> addressesIn(UUID deployment) {
+    return heard.values().stream()
+        .filter(last -> last.word().deploymentId().equals(deployment))
+        .map(LastWord::address)
+        .toList();
+  }
+
   /** Returns what was said at each address within the last two seconds. */
   List<NodeWord> recent() {
     return heard.values().stream().filter(LastWord::isRecent).map(LastWord::word).toList();
@@ -222,6 +280,20 @@ final class NodeWatch implements AutoCloseable {
     return words.values();
   }
 
+  /** Returns what the nodes that have a place have said within the last two seconds, by number. */
+  SortedMap<Integer, NodeWord> members() {
+    SortedMap<Integer, NodeWord> words = new TreeMap<>();
+    List<UUID> now = members;
+    for (NodeWord word : recent()) {
+      if (word.id() > 0
+          && word.id() == now.indexOf(word.uuid()) + 1
+          && isTrusted.test(word.starts())) {
+        words.put(word.id(), word);
+      }
+    }
+    return words;
+  }
+
   /** Returns what the node with this place has said within the last two seconds. */
   Optional<NodeWord> member(int id) {
     return lastOf(id)
@@ -235,16 +307,13 @@ final class NodeWatch implements AutoCloseable {
    * copy of the node does not have its place.
    */
   private Optional<LastWord> lastOf(int id) {
-    return lastOf(id, isTrusted);
-  }
 
-  private Optional<LastWord> lastOf(int id, Predicate<NodeStarts> counts) {
     List<UUID> now = members;
     return id < 1 || id > now.size()
         ? Optional.empty()
         : heard.values().stream()
             .filter(each -> each.word().uuid().equals(now.get(id - 1)))
-            .filter(each -> counts.test(each.word().starts()))
+            .filter(each -> isTrusted.test(each.word().starts()))
             .max(Comparator.comparingLong(LastWord::atNanos));
   }
 
@@ -254,9 +323,9 @@ final class NodeWatch implements AutoCloseable {
    */
   List<Long> clocksMs(UUID self) {
     long nowNanos = System.nanoTime();
-    return IntStream.rangeClosed(1, members.size())
-        .mapToObj(id -> lastOf(id, _ -> true))
-        .flatMap(Optional::stream)
+    return members.stream()
+        .map(byNode::get)
+        .filter(Objects::nonNull)
         .filter(each -> !each.word().uuid().equals(self))
         .map(each -> each.clockMs(nowNanos))
         .toList();

@@ -3,7 +3,6 @@ package io.ottla.broker.node;
 import io.ottla.broker.identity.NodeFile;
 import io.ottla.broker.identity.NodeStarts;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 
@@ -17,10 +16,10 @@ import java.util.UUID;
  * @param join the peer addresses with which the node was started, sorted
  * @param peers the peer addresses at which nodes answer this one
  * @param url where clients reach the node
- * @param isFit whether all its brokers run, so that it can lead
+ * @param view how much it knows of what the nodes have agreed on
  * @param growth its part while a server with clusters becomes one of several nodes
  * @param nowMs the node's time, in milliseconds since the epoch
- * @param kafka where Kafka's clients find the node's broker of each cluster, by cluster
+ * @param brokers its brokers, and the groups that they lead
  */
 record NodeWord(
     UUID uuid,
@@ -31,10 +30,10 @@ record NodeWord(
     List<String> join,
     List<String> peers,
     String url,
-    boolean isFit,
+    ViewWord view,
     GrowthWord growth,
     long nowMs,
-    Map<UUID, NodeAddress> kafka) {
+    BrokersWord brokers) {
   NodeWord {
     Objects.requireNonNull(starts, "starts");
     nodes = List.copyOf(nodes);

@@ -4,11 +4,16 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.broker.identity.NodeFile;
 import io.ottla.broker.identity.NodeFiles;
+import io.ottla.broker.layout.ClusterLayout;
 import io.ottla.broker.node.DeploymentState.Result;
+import io.ottla.broker.place.TopologyChange;
+import io.ottla.broker.serve.OtherNodes;
 import io.ottla.loop.Loop;
+import io.ottla.loop.RecurringTask;
 import io.ottla.metadata.ClusterIdentity;
 import io.ottla.peer.PeerConnection;
 import io.ottla.peer.PeerServer;
+import io.ottla.peer.PeerService;
 import io.ottla.peer.SocketService;
 import io.ottla.replication.network.ClusterNetwork;
 import java.io.IOException;
@@ -22,12 +27,15 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,14 +43,15 @@ import org.slf4j.LoggerFactory;
 /**
  * A deployment's nodes, as one of them sees the others. Thread-safe.
  *
- * <p>The nodes replicate the list of clusters in a group of their own. The node that leads this
- * group leads the deployment: its brokers lead all groups of all clusters, and it answers all
- * requests. The others pass requests on to it. So all of the deployment's state can be read in one
- * process, as in a deployment of one node.
+ * <p>Three nodes replicate the list of clusters and the homes of brokers, in a group of their own.
+ * The node that leads this group leads the deployment: it decides where brokers go, and answers
+ * administrators. No event waits for it.
  */
 public final class Nodes implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Nodes.class);
-  private static final Duration SUBMIT_LIMIT = Duration.ofSeconds(10);
+
+  /** The most nodes that work together. */
+  public static final int MOST = 32;
 
   /** The longest wait for the other nodes' clocks at the start. */
   private static final long CLOCKS_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -61,6 +70,9 @@ public final class Nodes implements AutoCloseable {
   private final NodeCalls calls;
   private final RemoteBrokers brokers;
   private final PeerServer server;
+  private final NodeQuestions questions;
+  private final Planner planner;
+  private final RecurringTask planning;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private final List<NodeLinks> links = new CopyOnWriteArrayList<>();
 
@@ -69,13 +81,14 @@ public final class Nodes implements AutoCloseable {
 
   private boolean closed;
   private volatile NodeFile file;
-  private volatile OwnBrokers ownBrokers = OwnBrokers.NONE;
+  private volatile Supplier<BrokersWord> ownBrokers = () -> BrokersWord.NONE;
+  private volatile Runnable onWord = () -> {};
 
   /** This node's part in a growth; empty once it belongs to a deployment. */
   private volatile Optional<Growth> growth = Optional.empty();
 
-  /** The group in which the nodes agree; null before this node belongs to a deployment. */
-  private volatile @Nullable DeploymentGroup group;
+  /** Null before this node belongs to a deployment. */
+  private volatile @Nullable NodeAgreement agreement;
 
   private Nodes(NodeConfig config, NodeFiles files, NodeFile file, PeerServer server) {
     this.config = config;
@@ -86,6 +99,10 @@ public final class Nodes implements AutoCloseable {
     this.watch = new NodeWatch(config.own(), config.join(), config.tls());
     this.calls = new NodeCalls(watch, config.tls());
     this.brokers = new RemoteBrokers(calls);
+    this.questions =
+        new NodeQuestions(calls, () -> ids().stream().filter(node -> node != id()).toList());
+    this.planner = new Planner(this, watch, config.policy().lostAfter());
+    this.planning = new RecurringTask("planner", Duration.ofMillis(500), planner::step);
   }
 
   /**
@@ -111,10 +128,11 @@ public final class Nodes implements AutoCloseable {
     try {
       nodes.markStart();
       nodes.calls.answer(NodeCalls.NodeCall.WHO, nodes::word);
-      nodes.calls.answer(NodeCalls.NodeCall.SUBMIT, nodes::submitForAnother);
+      nodes.calls.answer(NodeCalls.NodeCall.NEWS, nodes::wordAfterNews);
       nodes.server.serve(NodeCalls.NAME, nodes.calls);
       nodes.growth = growth;
       nodes.watch.start();
+      nodes.watch.learn(config.own());
       if (growth.isPresent()) {
         NodeAdmission admission =
             new NodeAdmission(config, files, growth.get(), nodes.watch, nodes.server);
@@ -122,7 +140,7 @@ public final class Nodes implements AutoCloseable {
         nodes.growth = Optional.empty();
       }
       Growth.finish(config, nodes.file);
-      nodes.startGroup(new DeploymentGroup(nodes.file, nodes::changed));
+      nodes.startAgreement();
       Loop.on(Thread.ofVirtual(), "node-witness", nodes::witnessTurn).start();
       nodes.awaitClocks();
       return nodes;
@@ -153,7 +171,11 @@ public final class Nodes implements AutoCloseable {
     synchronized (this) {
       NodeFile next = closed ? file : witness.step(file, watch.recent(), System.nanoTime());
       if (!next.equals(file)) {
+        boolean isNews = !next.starts().seenRuns().equals(file.starts().seenRuns());
         take(next);
+        if (isNews) {
+          watch.tell();
+        }
         links.forEach(each -> each.renew(next));
         if (isOutdated()) {
           LOG.error(OUTDATED);
@@ -181,18 +203,30 @@ public final class Nodes implements AutoCloseable {
         config.join(),
         watch.answering(),
         config.url(),
-        ownBrokers.allRun(),
+        Optional.ofNullable(agreement).map(NodeAgreement::word).orElse(ViewWord.NONE),
         growth.map(Growth::word).orElse(GrowthWord.NONE),
         config.clock().millis(),
-        ownBrokers.kafkaAddresses());
+        ownBrokers.get());
   }
 
-  private void startGroup(DeploymentGroup own) throws IOException {
+  private NodeWord wordAfterNews(ByteBuffer caller) throws IOException {
+    watch.askNow(UTF_8.decode(caller.duplicate()).toString());
+    return word(caller);
+  }
+
+  private void startAgreement() throws IOException {
+    NodeAgreement own = new NodeAgreement(this, config, files, calls);
+    agreement = own;
     LOG.info("node {} of {}: deployment={}", id(), count(), file.deploymentId());
-    group = own;
-    connect(own.network());
-    own.start(config, file.joined());
+    own.start();
     noteJoined();
+    watch.onWord(
+        () -> {
+          own.heard(words());
+          onWord.run();
+        });
+    watch.tell();
+    planning.start(Thread.ofVirtual());
   }
 
   /**
@@ -221,12 +255,16 @@ public final class Nodes implements AutoCloseable {
     return new AgreedClock(config.clock(), () -> watch.clocksMs(file.uuid()));
   }
 
-  private DeploymentGroup group() {
-    return Objects.requireNonNull(group, "belongs to no deployment yet");
+  private NodeAgreement agreement() {
+    return Objects.requireNonNull(agreement, "belongs to no deployment yet");
   }
 
-  private void changed() {
-    Thread.startVirtualThread(this::renewMembers);
+  private DeploymentGroup group() {
+    return agreement().group();
+  }
+
+  void changed() {
+    watch.tell();
     listeners.forEach(listener -> Thread.startVirtualThread(listener));
   }
 
@@ -235,19 +273,28 @@ public final class Nodes implements AutoCloseable {
     listeners.add(listener);
   }
 
-  /** This node's number, from 1. It is also the number of its broker in each cluster. */
+  /** This node's number, from 1. */
   public int id() {
     return file.id();
   }
 
   /** The number of nodes. */
   public int count() {
-    return file.nodes().size();
+    return ids().size();
   }
 
-  /** The numbers of all nodes. */
+  /** The numbers of all nodes that are not removed. */
   public List<Integer> ids() {
-    return file.ids();
+    Set<Integer> removed = view().topology().removed();
+    return file.ids().stream().filter(node -> !removed.contains(node)).toList();
+  }
+
+  NodeFile file() {
+    return file;
+  }
+
+  public String zone() {
+    return config.policy().zone();
   }
 
   public UUID deploymentId() {
@@ -256,18 +303,30 @@ public final class Nodes implements AutoCloseable {
 
   /** The clusters of the deployment, as far as this node knows. */
   public DeploymentView view() {
-    return group().view();
+    return agreement().view();
   }
 
   /** Returns whether this node knows everything that the nodes have agreed on. */
   public boolean isWhole() {
-    return group().isWhole();
+    return agreement().isWhole();
+  }
+
+  /**
+   * Waits until the {@link #view} has all that was agreed on before this call. False if that takes
+   * seconds.
+   */
+  public boolean provesView() {
+    return agreement().provesView();
   }
 
   /** Returns whether another node has taken this one's place, as far as the others say. */
   public boolean isReplaced() {
     NodeFile own = file;
     return watch.all().stream().anyMatch(word -> word.knowsReplaced(own));
+  }
+
+  public boolean isRemoved() {
+    return view().topology().removed().contains(id());
   }
 
   /** Returns whether this node's directory is an older copy, so that it takes no part. */
@@ -291,7 +350,7 @@ public final class Nodes implements AutoCloseable {
 
   /** Returns the node that leads the deployment; empty while this node knows none. */
   public OptionalInt leadingNode() {
-    return group().leadingNode();
+    return agreement().leadingNode();
   }
 
   /** Returns whether another node leads the deployment, as far as this one knows. */
@@ -347,11 +406,10 @@ public final class Nodes implements AutoCloseable {
     return watch.member(node).map(word -> NodeAddress.ofUrl(word.url()));
   }
 
-  /** Connects a cluster's brokers on other nodes with the one here, until {@link #disconnect}. */
+  /** Connects a cluster's brokers on other nodes with those here, until {@link #disconnect}. */
   public synchronized NodeLinks connect(ClusterNetwork cluster) {
-    NodeLinks made = new NodeLinks(cluster, server, watch, config.tls());
+    NodeLinks made = new NodeLinks(cluster, server, watch, config.tls(), file);
     links.add(made);
-    made.renew(file);
     return made;
   }
 
@@ -365,8 +423,8 @@ public final class Nodes implements AutoCloseable {
    * Takes over which nodes have which places now. The former ones are refused before the others are
    * told.
    */
-  private synchronized void renewMembers() {
-    NodeFile next = view().renewed(file);
+  synchronized void renewMembers(DeploymentView view) {
+    NodeFile next = view.renewed(file);
     if (closed || next.equals(file)) {
       return;
     }
@@ -374,7 +432,7 @@ public final class Nodes implements AutoCloseable {
     try {
       files.write(next);
       take(next);
-      LOG.info("nodes have changed: replaced={}", next.replaced());
+      LOG.info("nodes have changed: count={} replaced={}", next.nodes().size(), next.replaced());
     } catch (IOException e) {
       LOG.error("the new list of nodes cannot be written, so the new node has to wait", e);
     }
@@ -386,7 +444,10 @@ public final class Nodes implements AutoCloseable {
    * @throws IOException if there is not exactly one such node, or if the nodes cannot agree
    */
   public void replace(int node) throws IOException, InterruptedException {
-    List<NodeWord> waiting = watch.all().stream().filter(word -> !word.isMember()).toList();
+    List<NodeWord> waiting =
+        watch.all().stream()
+            .filter(word -> !word.isMember() && !file.nodes().contains(word.uuid()))
+            .toList();
     if (waiting.size() != 1) {
       throw new CommandRefusedException(
           "one new node must wait to take the place of node %d, and %d do: start it with --peer and"
@@ -401,40 +462,76 @@ public final class Nodes implements AutoCloseable {
     return brokers;
   }
 
-  /** Tells the other nodes of the brokers here from now on. */
-  public void tellOf(OwnBrokers own) {
+  /**
+   * Tells the other nodes of the brokers here from now on. Neither argument may block.
+   *
+   * @param heard called when another node has said something
+   */
+  public void tellOf(Supplier<BrokersWord> own, Runnable heard) {
     ownBrokers = own;
+    onWord = heard;
   }
 
-  /** Returns where Kafka's clients find a node's broker of a cluster, as far as the node says. */
-  public Optional<NodeAddress> kafkaAddressOf(int node, UUID clusterId) {
-    return watch.member(node).map(NodeWord::kafka).map(addresses -> addresses.get(clusterId));
+  /** Has the other nodes hear of the brokers here at once. Never blocks. */
+  public void tell() {
+    watch.tell();
   }
 
-  /** Hands the lead over if this node cannot answer all requests, and another one can. */
-  public void yieldIfUnfit() {
-    if (isLeading() && !ownBrokers.allRun()) {
-      ids().stream()
-          .filter(other -> other != id())
-          .flatMap(other -> watch.member(other).stream())
-          .filter(NodeWord::isFit)
-          .findAny()
-          .ifPresent(
-              fit -> {
-                LOG.warn("this node cannot lead, as a broker is missing: to={}", fit.id());
-                handTo(fit.id());
-              });
-    }
+  /**
+   * Returns the recent words by node. A node that has lost its place believes nobody, and so serves
+   * nothing.
+   */
+  SortedMap<Integer, NodeWord> words() {
+    SortedMap<Integer, NodeWord> words = watch.members();
+    NodeFile own = file;
+    Set<Integer> removed = view().topology().removed();
+    words.keySet().removeAll(removed);
+    return isOutdated()
+            || removed.contains(own.id())
+            || words.values().stream().anyMatch(word -> word.knowsReplaced(own))
+        ? new TreeMap<>()
+        : words;
+  }
+
+  /** Returns what the nodes that answer say of their brokers, by node. */
+  public SortedMap<Integer, BrokersWord> brokersWords() {
+    SortedMap<Integer, BrokersWord> all = new TreeMap<>();
+    words().forEach((node, word) -> all.put(node, word.brokers()));
+    return all;
+  }
+
+  public OtherNodes others() {
+    return questions;
+  }
+
+  /**
+   * Returns the home of each broker of a new cluster; empty if the nodes have no room for so many.
+   */
+  public Optional<List<Integer>> place(int brokers) {
+    return count() < ClusterLayout.CELL_BROKERS
+        ? Optional.of(ids())
+        : planner.placement().ofNewCluster(brokers / ClusterLayout.CELL_BROKERS);
+  }
+
+  /** Changes the topology. Then this node's view has the change. */
+  public void change(TopologyChange change) throws IOException, InterruptedException {
+    submit(DeploymentCommand.place(change));
   }
 
   /** Hands the lead to this node, if the one here has it. */
   public void handTo(int node) {
-    group().handTo(node);
+    agreement().handTo(node);
   }
 
   /** Offers a service to the other nodes of this deployment. */
   public void serve(String name, SocketService service) {
     server.serveSockets(name + "/" + deploymentId(), service);
+  }
+
+  /** Offers a service to the other nodes of this deployment, until the result is run. */
+  public Runnable offer(String name, PeerService service) {
+    server.serve(name + "/" + deploymentId(), service);
+    return () -> server.end(name + "/" + deploymentId());
   }
 
   /** Opens a connection to a service of another node. */
@@ -447,22 +544,13 @@ public final class Nodes implements AutoCloseable {
    * moment later if another node leads by now.
    *
    * @param kafkaPort the choice of ports for Kafka's clients
+   * @param nodes the home of each broker
    * @return the cluster with its number
    * @throws IOException if it was not added, as far as is known; the message says why
    */
-  public ClusterIdentity create(ClusterIdentity wanted, int kafkaPort)
+  public ClusterIdentity create(ClusterIdentity wanted, int kafkaPort, List<Integer> nodes)
       throws IOException, InterruptedException {
-    ClusterIdentity created =
-        submit(DeploymentCommand.create(wanted, kafkaPort)).identity().orElseThrow();
-    long startNanos = System.nanoTime();
-    while (view().cluster(created.clusterId()).isEmpty()
-        && !view().deleted().contains(created.clusterId())) {
-      if (System.nanoTime() - startNanos > SUBMIT_LIMIT.toNanos()) {
-        throw new IOException("this node has not heard of the cluster that the others have added");
-      }
-      TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
-    }
-    return created;
+    return submit(DeploymentCommand.create(wanted, kafkaPort, nodes)).identity().orElseThrow();
   }
 
   /** Has all nodes take another choice of ports for Kafka's clients. */
@@ -483,13 +571,6 @@ public final class Nodes implements AutoCloseable {
    */
   public void shareTokens(String before, String after) throws IOException, InterruptedException {
     submit(DeploymentCommand.tokens(before, after));
-    long startNanos = System.nanoTime();
-    while (view().tokens().equals(before)) {
-      if (System.nanoTime() - startNanos > SUBMIT_LIMIT.toNanos()) {
-        throw new IOException("this node does not hear what the others have agreed on");
-      }
-      TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
-    }
   }
 
   /** Notes that this node has made its broker of a cluster. */
@@ -498,7 +579,7 @@ public final class Nodes implements AutoCloseable {
   }
 
   private Result submit(DeploymentCommand command) throws IOException, InterruptedException {
-    return new Submission(command, SUBMIT_LIMIT).run(group(), calls, id());
+    return agreement().submit(command);
   }
 
   /** Signals that the nodes have refused a command. */
@@ -510,19 +591,6 @@ public final class Nodes implements AutoCloseable {
     }
   }
 
-  private Result submitForAnother(ByteBuffer request) throws IOException {
-    DeploymentCommand command = NodeJson.read(request, DeploymentCommand.class);
-    if (group == null) {
-      throw new IOException("this node is starting");
-    }
-    try {
-      return group().submit(command, SUBMIT_LIMIT);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IOException("this node is stopping", e);
-    }
-  }
-
   /** Hands the leadership of the deployment to another node, if there is one. */
   public void stepDown() {
     group().handOver();
@@ -530,54 +598,12 @@ public final class Nodes implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    group().close();
+    planning.close();
+    agreement().close();
     endWrites();
     watch.close();
     links.forEach(NodeLinks::close);
     calls.close();
     server.close();
-  }
-
-  /**
-   * A command that is submitted here or at the leading node, until that succeeds or the time is
-   * over. Immutable.
-   */
-  private record Submission(DeploymentCommand command, Duration limit) {
-    private static final long PAUSE_MILLIS = 50;
-
-    /**
-     * Submits the command, and returns its result.
-     *
-     * @param own the number of this node
-     * @throws Nodes.CommandRefusedException if the nodes have refused it
-     * @throws IOException if it was not submitted, as far as is known; the message says why
-     */
-    Result run(DeploymentGroup group, NodeCalls calls, int own)
-        throws IOException, InterruptedException {
-      long startNanos = System.nanoTime();
-      String reason = "no node leads the deployment";
-      while (System.nanoTime() - startNanos < limit.toNanos()) {
-        OptionalInt leading = group.leadingNode();
-        try {
-          if (leading.isPresent()) {
-            Result result =
-                leading.getAsInt() == own
-                    ? group.submit(command, limit)
-                    : calls.ask(
-                        leading.getAsInt(), NodeCalls.NodeCall.SUBMIT, command, Result.class);
-            if (result.refusal().isEmpty()) {
-              return result;
-            }
-            throw new Nodes.CommandRefusedException(result.refusal());
-          }
-        } catch (Nodes.CommandRefusedException e) {
-          throw e;
-        } catch (IOException e) {
-          reason = e.getMessage();
-        }
-        TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
-      }
-      throw new IOException("the nodes could not agree in time: " + reason);
-    }
   }
 }

@@ -33,7 +33,7 @@ public final class RemoteBrokers {
     this.calls = calls;
   }
 
-  private record ControlRequest(UUID clusterId, BrokerControl.BrokerAction action) {}
+  private record ControlRequest(UUID clusterId, int broker, BrokerControl.BrokerAction action) {}
 
   private record ControlReply(String refusal) {}
 
@@ -67,7 +67,8 @@ public final class RemoteBrokers {
         NodeCalls.NodeCall.CONTROL,
         request -> {
           ControlRequest wanted = NodeJson.read(request, ControlRequest.class);
-          return new ControlReply(control.control(wanted.clusterId(), wanted.action()));
+          return new ControlReply(
+              control.control(wanted.clusterId(), wanted.broker(), wanted.action()));
         });
     calls.answer(
         NodeCalls.NodeCall.EXTENTS,
@@ -114,13 +115,13 @@ public final class RemoteBrokers {
    *
    * @return why it could not be done; empty if it is done
    */
-  public String control(int node, UUID clusterId, BrokerControl.BrokerAction action) {
+  public String control(int node, UUID clusterId, int broker, BrokerControl.BrokerAction action) {
     try {
       return calls
           .ask(
               node,
               NodeCalls.NodeCall.CONTROL,
-              new ControlRequest(clusterId, action),
+              new ControlRequest(clusterId, broker, action),
               ControlReply.class)
           .refusal();
     } catch (IOException e) {

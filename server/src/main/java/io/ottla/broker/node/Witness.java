@@ -108,8 +108,8 @@ final class Witness {
 
   /**
    * Returns whether another node may take part with the start that it has now. Two copies may start
-   * at once, and both other nodes must take the same. So the one with the lower number chooses, and
-   * the other follows it. Without a word of the third node, this one chooses after a while.
+   * at once, and all other nodes must take the same. So the one with the lowest number chooses, and
+   * the others follow it. Without a word of a third node, this one chooses after a while.
    */
   private boolean mayTakePart(
       NodeFile own, NodeStarts known, NodeWord word, List<NodeWord> words, long nowNanos) {
@@ -122,6 +122,7 @@ final class Witness {
       return true;
     }
     boolean chooses = own.nodes().size() < 3;
+    boolean follows = false;
     for (NodeWord other : words) {
       if (!known.trusts(other.starts())) {
         continue;
@@ -132,9 +133,11 @@ final class Witness {
         }
       } else if (own.nodes().indexOf(other.uuid()) + 1 > own.id()) {
         chooses = true;
+      } else if (!other.uuid().equals(own.uuid())) {
+        follows = true;
       }
     }
-    return chooses || nowNanos - heardNanos.get(run) >= HEARING_NANOS;
+    return (chooses && !follows) || nowNanos - heardNanos.get(run) >= HEARING_NANOS;
   }
 
   /** Writes the file if a beat is due, or if other starts count from now on. */

@@ -5,6 +5,7 @@ import io.ottla.broker.history.ClusterActivity;
 import io.ottla.broker.history.Flow;
 import io.ottla.broker.history.Interval;
 import io.ottla.broker.history.LastHour;
+import io.ottla.broker.serve.OtherNodes.NodeQuestion;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.broker.traffic.TopicTraffic;
@@ -20,6 +21,7 @@ import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -27,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * Records the traffic of topics and the lags of consumer groups, every ten seconds. The intervals
  * follow the monotonic clock, so a change of the wall clock has no effect on them.
  *
- * <p>Only the leading node of a deployment answers requests, so the others record nothing. Nothing
- * is recorded either if this thread comes too late by a whole interval.
+ * <p>Only the leading node of a deployment records. It asks the others for their counts. Nothing is
+ * recorded either if this thread comes too late by a whole interval.
  *
  * <h2>Threads</h2>
  *
@@ -37,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ActivityRecorder implements AutoCloseable {
   private static final long INTERVAL_NANOS = LastHour.INTERVAL.toNanos();
+  private static final int HERE = 0;
 
   private final TopicDirectory directory;
   private final BooleanSupplier isLeading;
@@ -50,8 +53,10 @@ public final class ActivityRecorder implements AutoCloseable {
   /** The number of intervals that had ended at the last look. Used only by the thread. */
   private long ended;
 
-  /** The counts at the end of the last interval; null if they do not count. As above. */
-  private @Nullable Counted before;
+  /**
+   * The counts of each node at the end of the last interval; null if they do not count. As above.
+   */
+  private @Nullable Map<Integer, Counted> before;
 
   /**
    * The clocks.
@@ -73,10 +78,17 @@ public final class ActivityRecorder implements AutoCloseable {
     }
   }
 
+  private record CountTraffic() implements NodeQuestion<Counted> {
+    @Override
+    public Class<Counted> answerType() {
+      return Counted.class;
+    }
+  }
+
   /**
    * Creates a recorder; the caller starts it.
    *
-   * @param isLeading whether this node answers requests now
+   * @param isLeading whether this node records now
    * @param published the counts of published events
    * @param read the counts of read events
    */
@@ -96,6 +108,7 @@ public final class ActivityRecorder implements AutoCloseable {
 
   /** Starts the thread, which runs until the recorder is closed. */
   public void start() {
+    directory.otherNodes().answer(CountTraffic.class, _ -> count());
     Loop.on(Thread.ofPlatform().daemon(), "activity", this::turn).start();
   }
 
@@ -119,9 +132,10 @@ public final class ActivityRecorder implements AutoCloseable {
     if (missed < 0 && before != null) {
       return;
     }
-    Counted last = before;
+    Map<Integer, Counted> last = before;
     before = null; // if anything fails below, the next look begins anew
-    Optional<Counted> now = isLeading.getAsBoolean() ? Optional.of(count()) : Optional.empty();
+    Optional<Map<Integer, Counted>> now =
+        isLeading.getAsBoolean() ? Optional.of(countAll()) : Optional.empty();
     Optional<Interval> interval =
         last == null || missed > 0 ? Optional.empty() : now.map(counted -> since(last, counted));
     for (long i = 0; i < Math.min(missed, LastHour.INTERVALS); i++) {
@@ -132,6 +146,22 @@ public final class ActivityRecorder implements AutoCloseable {
     }
     ended = endedNow;
     before = now.orElse(null);
+  }
+
+  private Map<Integer, Counted> countAll() {
+    Counted here = count();
+    Map<Integer, Counted> all = new HashMap<>(directory.otherNodes().askAll(new CountTraffic()));
+    all.put(HERE, here);
+    return all;
+  }
+
+  /** Sums what has grown on the nodes that answered both times. */
+  private static Flow grown(
+      Map<Integer, Counted> earlier, Map<Integer, Counted> now, Function<Counted, Flow> part) {
+    return now.keySet().stream()
+        .filter(earlier::containsKey)
+        .map(node -> part.apply(now.get(node)).since(part.apply(earlier.get(node))))
+        .reduce(Flow.NONE, Flow::plus);
   }
 
   /** Counts everything, and forgets the counts of deleted topics. */
@@ -159,8 +189,8 @@ public final class ActivityRecorder implements AutoCloseable {
     return new Flow(0, 0, counts.events(), counts.bytes());
   }
 
-  private Interval since(Counted earlier, Counted now) {
-    Flow others = now.others.since(earlier.others);
+  private Interval since(Map<Integer, Counted> earlier, Map<Integer, Counted> now) {
+    Flow others = grown(earlier, now, Counted::others);
     List<ServingCluster> clusters = directory.clusters();
     boolean isWhole = others.equals(Flow.NONE);
     Optional<Interval> previous = lastHour.measured().last();
@@ -169,7 +199,7 @@ public final class ActivityRecorder implements AutoCloseable {
       Map<UUID, Flow> topics = new HashMap<>();
       Flow total = others;
       for (Topic topic : cluster.view().topics()) {
-        Flow flow = now.ofTopic(topic.id()).since(earlier.ofTopic(topic.id()));
+        Flow flow = grown(earlier, now, counted -> counted.ofTopic(topic.id()));
         if (!flow.equals(Flow.NONE)) {
           topics.put(topic.id(), flow);
           total = total.plus(flow);
@@ -185,7 +215,7 @@ public final class ActivityRecorder implements AutoCloseable {
               lags(cluster),
               previous.flatMap(one -> one.of(cluster.id()))));
     }
-    return new Interval((now.atNanos - earlier.atNanos) / 1e9, activities);
+    return new Interval((now.get(HERE).atNanos - earlier.get(HERE).atNanos) / 1e9, activities);
   }
 
   private static Map<String, Long> lags(ServingCluster cluster) {

@@ -4,14 +4,18 @@ import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.consumer.GroupLags;
 import io.ottla.broker.coordinate.GroupCoordinators;
+import io.ottla.broker.coordinate.GroupRefusals;
 import io.ottla.broker.coordinate.LeaderWait;
 import io.ottla.broker.history.ClusterActivity;
 import io.ottla.broker.history.Flow;
 import io.ottla.broker.history.LastHour;
 import io.ottla.broker.offset.DescribeOffsets;
+import io.ottla.broker.serve.LeaderQuestion;
 import io.ottla.broker.serve.Permit;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
+import io.ottla.groups.state.Group;
+import io.ottla.groups.state.GroupTable;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -22,14 +26,13 @@ import java.util.stream.Collectors;
 /** Describes the last hour of a cluster, a topic or a consumer group. Thread-safe. */
 public final class DescribeHistory {
   private final TopicDirectory directory;
-  private final GroupCoordinators coordinators;
+
   private final LastHour lastHour;
 
   /** Creates the use case for a caller who sees what this directory covers. */
-  public DescribeHistory(
-      TopicDirectory directory, GroupCoordinators coordinators, LastHour lastHour) {
+  public DescribeHistory(TopicDirectory directory, LastHour lastHour) {
     this.directory = directory;
-    this.coordinators = coordinators;
+
     this.lastHour = lastHour;
   }
 
@@ -83,16 +86,28 @@ public final class DescribeHistory {
   }
 
   private Answer<History<Long>> ofKnownGroup(ServingCluster cluster, String group) {
-    return DescribeOffsets.read(coordinators.of(cluster, group), cluster, group, _ -> Set.of())
+    return find(cluster, group)
         .then(
             seen -> {
               // Only the sum of all its topics is recorded.
-              List<String> topics = List.copyOf(new GroupLags(cluster).of(seen.group()).keySet());
+              List<String> topics = List.copyOf(new GroupLags(cluster).of(seen).keySet());
               boolean isShown =
                   directory.permit().refusalOfTopics(cluster.name(), topics, group).isEmpty();
               return Answer.ok(
                   history(cluster, activity -> activity.lag(group).filter(_ -> isShown)));
             });
+  }
+
+  private static Answer<Group> find(ServingCluster cluster, String name) {
+    Optional<GroupTable> groups =
+        GroupCoordinators.dataGroupOf(cluster, name).ask(new LeaderQuestion.ConsumerGroups());
+    return groups.isEmpty()
+        ? Answer.refused(GroupRefusals.noLeader("the coordinator of group " + name))
+        : groups
+            .get()
+            .group(name)
+            .map(Answer::ok)
+            .orElseGet(() -> Answer.refused(DescribeOffsets.noGroup(cluster, name)));
   }
 
   private <T> History<T> history(

@@ -68,7 +68,7 @@ public final class LagTimes implements AutoCloseable {
     long startNanos = System.nanoTime();
     Map<LagKey, Long> measured = new HashMap<>();
     for (ServingCluster cluster : directory.clusters()) {
-      for (Group group : NamedGroups.of(cluster)) {
+      for (Group group : NamedGroups.ledHere(cluster)) {
         if (closed.getCount() == 0) {
           return false;
         }

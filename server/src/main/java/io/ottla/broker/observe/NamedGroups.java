@@ -1,33 +1,40 @@
 package io.ottla.broker.observe;
 
-import io.ottla.broker.serve.DataGroup;
+import io.ottla.broker.serve.LeaderQuestion;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.store.LedReplica;
 import io.ottla.groups.state.Group;
-import java.util.ArrayList;
+import io.ottla.groups.state.GroupTable;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
+import java.util.stream.Stream;
 
-/** Lists the consumer groups whose lags are watched. Stateless. */
+/**
+ * Finds the consumer groups that have names, in the order of the names. Those without a coordinator
+ * are left out. Stateless.
+ */
 final class NamedGroups {
   private NamedGroups() {}
 
-  /**
-   * Returns the groups of a cluster whose coordinator has a leader here, by name. The groups of
-   * consumers that named none are left out, as there may be thousands.
-   */
   static List<Group> of(ServingCluster cluster) {
-    List<Group> named = new ArrayList<>();
-    for (DataGroup dataGroup : cluster.dataGroups()) {
-      Optional<LedReplica> coordinator = dataGroup.ledHere();
-      if (coordinator.isPresent()) {
-        coordinator.get().groups().groups().stream()
-            .filter(group -> !group.isOfOneAlone())
-            .forEach(named::add);
-      }
-    }
-    named.sort(Comparator.comparing(Group::name));
-    return named;
+    return named(
+        cluster.dataGroups().stream()
+            .flatMap(group -> group.ask(new LeaderQuestion.ConsumerGroups()).stream()));
+  }
+
+  /** Returns only the groups that this process coordinates. */
+  static List<Group> ledHere(ServingCluster cluster) {
+    return named(
+        cluster.dataGroups().stream()
+            .flatMap(group -> group.ledHere().stream())
+            .map(LedReplica::groups));
+  }
+
+  private static List<Group> named(Stream<GroupTable> tables) {
+    return tables
+        .flatMap(table -> table.groups().stream())
+        .filter(group -> !group.isOfOneAlone())
+        .sorted(Comparator.comparing(Group::name))
+        .toList();
   }
 }

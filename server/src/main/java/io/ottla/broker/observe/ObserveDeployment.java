@@ -5,6 +5,7 @@ import io.ottla.broker.host.Broker;
 import io.ottla.broker.host.Cluster;
 import io.ottla.broker.host.ClusterDataGroup;
 import io.ottla.broker.host.Deployment;
+import io.ottla.broker.layout.ClusterLayout;
 import io.ottla.broker.node.Nodes;
 import io.ottla.broker.observe.ClusterNumbers.Lag;
 import io.ottla.broker.observe.ClusterNumbers.OfBroker;
@@ -70,16 +71,17 @@ public final class ObserveDeployment {
   private ClusterNumbers numbers(Cluster cluster) {
     List<OfGroup> groups = new ArrayList<>();
     List<OfReplica> replicas = new ArrayList<>();
-    groups.add(
-        new OfGroup(
+    groups.add(new OfGroup(METADATA_GROUP, cluster.hasMetadataLeader(), Optional.empty()));
+    replicas.addAll(
+        replicas(
             METADATA_GROUP,
-            cluster.hasMetadataLeader() || cluster.places().isLedElsewhere(METADATA_GROUP),
-            Optional.empty()));
-    replicas.addAll(replicas(METADATA_GROUP, cluster.places().here()));
+            cluster.places().here().stream()
+                .filter(
+                    broker ->
+                        !cluster.identity().inCells() || ClusterLayout.cellOf(broker.id()) == 0)
+                .toList()));
     for (ClusterDataGroup group : cluster.dataGroups()) {
-      boolean hasLeader =
-          group.replication().leadership().isPresent()
-              || cluster.places().isLedElsewhere(group.number());
+      boolean hasLeader = group.leader().isPresent();
       groups.add(new OfGroup(group.number(), hasLeader, Optional.of(group.accumulator().rounds())));
       replicas.addAll(
           replicas(
@@ -152,7 +154,7 @@ public final class ObserveDeployment {
   private List<Lag> lags(Cluster cluster) {
     GroupLags known = new GroupLags(cluster);
     List<Lag> lags = new ArrayList<>();
-    for (Group group : NamedGroups.of(cluster)) {
+    for (Group group : NamedGroups.ledHere(cluster)) {
       known
           .of(group)
           .forEach(

@@ -8,6 +8,7 @@ import io.ottla.broker.coordinate.CoordinatorRunner;
 import io.ottla.broker.coordinate.CoordinatorRunner.GrantedValue;
 import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.coordinate.GroupRefusals;
+import io.ottla.broker.coordinate.LeaderBounds;
 import io.ottla.broker.coordinate.LeaderWait;
 import io.ottla.broker.offset.CommitRequest.PartitionOffset;
 import io.ottla.broker.offset.CommitResult.Committed;
@@ -16,6 +17,7 @@ import io.ottla.groups.GroupReply;
 import io.ottla.groups.GroupRequest;
 import io.ottla.groups.GroupRequest.Target;
 import io.ottla.groups.cursor.Cursor;
+import io.ottla.groups.decision.LogBounds;
 import io.ottla.groups.state.GroupView;
 import io.ottla.groups.state.TopicPartition;
 import io.ottla.metadata.Topic;
@@ -106,11 +108,11 @@ public final class CommitOffsets {
             found.cluster(), () -> targets(offsets, name -> topicOf(found, runner(found), name)))
         .then(
             targets -> {
+              LogBounds bounds = LeaderBounds.proven(found.cluster(), targets.keySet());
               var commit =
                   new GroupRequest.CommitOffsets(
                       found.consumer().group(), found.memberId(), targets);
-              return runner(found)
-                  .decide(s -> s.coordinator().commit(commit, s.bounds(), s.nowMs()));
+              return runner(found).decide(s -> s.coordinator().commit(commit, bounds, s.nowMs()));
             })
         .then(granted -> result(found, granted));
   }
@@ -127,8 +129,7 @@ public final class CommitOffsets {
     }
     Optional<GroupView> groups = runner.groups();
     if (groups.isEmpty()) {
-      return Answer.refused(
-          GroupRefusals.noLeader("the coordinator of group " + found.consumer().group()));
+      return Answer.refused(GroupRefusals.noCoordinator(found.cluster(), found.consumer().group()));
     }
     List<String> subscribed =
         groups

@@ -19,7 +19,6 @@ import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.broker.store.PartitionReader;
 import io.ottla.broker.store.PartitionReader.Extent;
-import io.ottla.groups.decision.LogBounds;
 import io.ottla.groups.state.CommittedOffset;
 import io.ottla.groups.state.Group;
 import io.ottla.groups.state.TopicPartition;
@@ -137,19 +136,23 @@ public final class DescribeOffsets {
       Function<Group, Set<TopicPartition>> wanted) {
     Optional<GroupPositions> seen = runner.read(name, wanted);
     if (seen.isEmpty()) {
-      return Answer.refused(GroupRefusals.noLeader("the coordinator of group " + name));
+      return Answer.refused(GroupRefusals.noCoordinator(cluster, name));
     }
     return seen.get().group().isEmpty()
-        ? Answer.refused(
-            RefusalCode.GROUP_NOT_FOUND,
-            "there is no group " + Refusal.repeated(name) + " in cluster " + cluster.name())
+        ? Answer.refused(noGroup(cluster, name))
         : Answer.ok(seen.get());
+  }
+
+  public static Refusal noGroup(ServingCluster cluster, String name) {
+    return Refusal.of(
+        RefusalCode.GROUP_NOT_FOUND,
+        "there is no group " + Refusal.repeated(name) + " in cluster " + cluster.name());
   }
 
   /** Returns the progress in those of the partitions that the permit covers in the group. */
   public static Answer<OffsetsResult> progress(
       ServingCluster cluster, GroupPositions seen, Permit permit) {
-    LogBounds bounds = new LeaderBounds(cluster);
+    LeaderBounds bounds = LeaderBounds.now(cluster);
     List<PartitionProgress> progress = new ArrayList<>();
     for (Map.Entry<TopicPartition, OptionalLong> entry : seen.positions().entrySet()) {
       TopicPartition partition = entry.getKey();
@@ -158,7 +161,9 @@ public final class DescribeOffsets {
           || !permit.coversTopicIn(cluster.name(), topic.get().name(), seen.group().name())) {
         continue;
       }
-      Optional<Extent> extent = extent(cluster, partition);
+      Optional<Extent> extent =
+          reader(bounds, partition)
+              .flatMap(reader -> reader.extent(partition.topicId(), partition.partition()));
       if (extent.isEmpty()) {
         Refusal refusal = GroupRefusals.noLeader(GroupRefusals.name(partition, cluster.view()));
         return Answer.refused(refusal);
@@ -169,7 +174,7 @@ public final class DescribeOffsets {
               .map(c -> OptionalLong.of(bounds.stillIs(partition, c)))
               .orElse(OptionalLong.empty());
       progress.add(
-          progress(cluster, topic.get(), partition, extent.get(), entry.getValue(), offset));
+          progress(bounds, topic.get(), partition, extent.get(), entry.getValue(), offset));
     }
     progress.sort(
         Comparator.comparing(PartitionProgress::topic)
@@ -178,7 +183,7 @@ public final class DescribeOffsets {
   }
 
   private static PartitionProgress progress(
-      ServingCluster cluster,
+      LeaderBounds leaders,
       Topic topic,
       TopicPartition partition,
       Extent extent,
@@ -192,13 +197,12 @@ public final class DescribeOffsets {
         committed,
         extent.endOffset(),
         Math.max(0, extent.endOffset() - doneUpTo),
-        doneUpTo < extent.endOffset() ? ageMs(cluster, partition, doneUpTo) : OptionalLong.of(0));
+        doneUpTo < extent.endOffset() ? ageMs(leaders, partition, doneUpTo) : OptionalLong.of(0));
   }
 
   /** Returns about the age of the first event from an offset on; empty if it cannot be read. */
-  private static OptionalLong ageMs(ServingCluster cluster, TopicPartition partition, long offset) {
-    Optional<PartitionReader> reader =
-        ClusterTopics.dataGroup(cluster, partition).flatMap(DataGroup::anyReader);
+  private static OptionalLong ageMs(LeaderBounds leaders, TopicPartition partition, long offset) {
+    Optional<PartitionReader> reader = reader(leaders, partition);
     if (reader.isEmpty()) {
       return OptionalLong.empty();
     }
@@ -207,16 +211,19 @@ public final class DescribeOffsets {
           .get()
           .firstTimestampMs(partition.topicId(), partition.partition(), offset)
           .stream()
-          .map(timeMs -> Math.max(0, cluster.clock().wallMs() - timeMs))
+          .map(timeMs -> Math.max(0, leaders.cluster().clock().wallMs() - timeMs))
           .findAny();
     } catch (IOException e) {
       return OptionalLong.empty(); // the reader's broker stops, or its disk fails
     }
   }
 
-  private static Optional<Extent> extent(ServingCluster cluster, TopicPartition partition) {
-    return ClusterTopics.dataGroup(cluster, partition)
-        .flatMap(DataGroup::anyReader)
-        .flatMap(reader -> reader.extent(partition.topicId(), partition.partition()));
+  private static Optional<PartitionReader> reader(LeaderBounds leaders, TopicPartition partition) {
+    return leaders
+        .leader(partition)
+        .or(
+            () ->
+                ClusterTopics.dataGroup(leaders.cluster(), partition)
+                    .flatMap(DataGroup::mostRecentReader));
   }
 }

@@ -3,12 +3,12 @@ package io.ottla.broker.offset;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
-import io.ottla.broker.coordinate.ClusterTopics;
 import io.ottla.broker.coordinate.ConsumerLookup;
 import io.ottla.broker.coordinate.ConsumerLookup.FoundConsumer;
 import io.ottla.broker.coordinate.ConsumerRegistration;
 import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.coordinate.GroupRefusals;
+import io.ottla.broker.coordinate.LeaderBounds;
 import io.ottla.broker.coordinate.LeaderWait;
 import io.ottla.broker.fetch.StartOffsets;
 import io.ottla.broker.serve.ServingCluster;
@@ -17,6 +17,7 @@ import io.ottla.broker.serve.TopicDirectory.TopicRef;
 import io.ottla.broker.store.PartitionReader;
 import io.ottla.groups.GroupRequest;
 import io.ottla.groups.GroupRequest.Target;
+import io.ottla.groups.decision.LogBounds;
 import io.ottla.groups.state.Group;
 import io.ottla.groups.state.StartFrom;
 import io.ottla.groups.state.TopicPartition;
@@ -94,9 +95,10 @@ final class ResetOffsets {
       TopicRef found, StartFrom to) {
     Topic topic = found.topic();
     SortedMap<TopicPartition, Target> targets = new TreeMap<>();
+    LeaderBounds leaders = LeaderBounds.now(found.cluster());
     for (int i = 0; i < topic.partitions(); i++) {
       TopicPartition partition = new TopicPartition(topic.id(), i);
-      Optional<PartitionReader> leader = ClusterTopics.leader(found.cluster(), partition);
+      Optional<PartitionReader> leader = leaders.leader(partition);
       OptionalLong offset =
           leader.isEmpty()
               ? OptionalLong.empty()
@@ -114,10 +116,11 @@ final class ResetOffsets {
       ServingCluster cluster,
       CommitRequest.Reset request,
       SortedMap<TopicPartition, Target> targets) {
+    LogBounds bounds = LeaderBounds.proven(cluster, targets.keySet());
     GroupRequest.Reset reset = new GroupRequest.Reset(request.group(), targets);
     return coordinators
         .of(cluster, request.group())
-        .decide(s -> s.coordinator().reset(reset, s.bounds(), s.nowMs()))
+        .decide(s -> s.coordinator().reset(reset, bounds, s.nowMs()))
         .then(
             granted ->
                 Answer.ok(

@@ -2,12 +2,12 @@ package io.ottla.broker.offset;
 
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
-import io.ottla.broker.coordinate.ClusterTopics;
 import io.ottla.broker.coordinate.ConsumerLookup;
 import io.ottla.broker.coordinate.ConsumerLookup.FoundConsumer;
 import io.ottla.broker.coordinate.CoordinatorRunner;
 import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.coordinate.GroupRefusals;
+import io.ottla.broker.coordinate.LeaderBounds;
 import io.ottla.broker.coordinate.LeaderWait;
 import io.ottla.broker.fetch.StartOffsets;
 import io.ottla.broker.offset.CommitRequest.PartitionOffset;
@@ -18,6 +18,7 @@ import io.ottla.groups.GroupReply.MemberName;
 import io.ottla.groups.GroupReply.Membership;
 import io.ottla.groups.GroupRequest;
 import io.ottla.groups.GroupRequest.Target;
+import io.ottla.groups.decision.LogBounds;
 import io.ottla.groups.state.GroupView;
 import io.ottla.groups.state.Member;
 import io.ottla.groups.state.Member.Ownership;
@@ -71,13 +72,13 @@ public final class SeekConsumer {
   private Answer<SortedMap<TopicPartition, Target>> everywhere(FoundConsumer found, StartFrom to) {
     Optional<GroupView> groups = runner(found).groups();
     if (groups.isEmpty()) {
-      return Answer.refused(
-          GroupRefusals.noLeader("the coordinator of group " + found.consumer().group()));
+      return Answer.refused(GroupRefusals.noCoordinator(found.cluster(), found.consumer().group()));
     }
     SortedMap<TopicPartition, Target> targets = new TreeMap<>();
+    LeaderBounds leaders = LeaderBounds.now(found.cluster());
     for (Map.Entry<TopicPartition, Ownership> owned : assigned(found, groups.get()).entrySet()) {
       TopicPartition partition = owned.getKey();
-      Optional<PartitionReader> leader = ClusterTopics.leader(found.cluster(), partition);
+      Optional<PartitionReader> leader = leaders.leader(partition);
       OptionalLong offset =
           leader.isEmpty()
               ? OptionalLong.empty()
@@ -103,9 +104,10 @@ public final class SeekConsumer {
     String group = found.consumer().group();
     SortedMap<TopicPartition, Long> offsets = new TreeMap<>();
     targets.forEach((partition, target) -> offsets.put(partition, target.offset()));
+    LogBounds bounds = LeaderBounds.proven(found.cluster(), targets.keySet());
     var seek = new GroupRequest.Seek(group, found.memberId(), offsets);
     return runner
-        .decide(s -> s.coordinator().seek(seek, s.bounds(), s.nowMs()))
+        .decide(s -> s.coordinator().seek(seek, bounds, s.nowMs()))
         .then(
             _ -> {
               runner.polls().wake(new MemberName(group, found.memberId()));

@@ -47,6 +47,12 @@ final class PartitionPull {
   private Optional<Refusal> damage = Optional.empty();
 
   /**
+   * The leaders must be proven since then. A stream keeps its first proofs, and follows the
+   * changes.
+   */
+  private long sinceNanos = System.nanoTime();
+
+  /**
    * Creates a pull. The positions alone decide which partition is read first: see {@link #turn}.
    *
    * @param leaderEpochs the leader epochs of the positions, {@link LogBounds#UNKNOWN_EPOCH} if not
@@ -80,7 +86,9 @@ final class PartitionPull {
     next.replaceAll(
         (partition, reached) ->
             delivered.contains(partition) ? reached : startOffsets.get(partition));
-    return new PartitionPull(cluster, batches, next, unchecked, limits);
+    PartitionPull pull = new PartitionPull(cluster, batches, next, unchecked, limits);
+    pull.sinceNanos = sinceNanos;
+    return pull;
   }
 
   /**
@@ -106,6 +114,14 @@ final class PartitionPull {
   /** Reads from all partitions once. Returns whether there is something to answer. */
   boolean look() {
     collector.tryAgain();
+    if (cluster.isSpread()) { // The proofs of all leaders begin at once.
+      positions
+          .keySet()
+          .forEach(
+              partition ->
+                  ClusterTopics.dataGroup(cluster, partition)
+                      .ifPresent(group -> group.provenReader(sinceNanos)));
+    }
     for (TopicPartition partition : positions.keySet()) {
       while (!collector.isFull() && readOn(partition)) {
         // reads on while the partition has more
@@ -128,7 +144,9 @@ final class PartitionPull {
    * Reads the partition's next batches. Returns whether the position in the partition has changed.
    */
   private boolean readOn(TopicPartition partition) {
-    Optional<PartitionReader> leader = ClusterTopics.leader(cluster, partition);
+    Optional<PartitionReader> leader =
+        ClusterTopics.dataGroup(cluster, partition)
+            .flatMap(group -> group.leaderReader(sinceNanos));
     if (leader.isEmpty()) {
       return false;
     }

@@ -103,13 +103,9 @@ public final class PollingConsumers {
             topic ->
                 ConsumerRegistration.register(topic.cluster(), request.group(), directory.permit()))
         .then(
-            made -> {
-              Answer<T> answer = use.apply(polling(made, request, Optional.empty()));
-              if (answer instanceof Answer.Refused<T>) {
-                coordinators.forgetSoon(made);
-              }
-              return answer;
-            });
+            made ->
+                coordinators.forgetIfRefused(
+                    made, use.apply(polling(made, request, Optional.empty()))));
   }
 
   private static Polling polling(

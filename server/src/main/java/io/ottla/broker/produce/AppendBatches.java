@@ -104,7 +104,7 @@ public final class AppendBatches {
    * Returns the topic with this id that the caller may write to, or the reason why there is none.
    */
   public Answer<Topic> topic(ServingCluster cluster, UUID id) {
-    boolean isCurrent = cluster.viewIsCurrent();
+    boolean isCurrent = cluster.knows(view -> view.topic(id).isPresent());
     Answer<Topic> unknown =
         isCurrent
             ? Answer.refused(RefusalCode.TOPIC_NOT_FOUND, "no topic has the id " + id)

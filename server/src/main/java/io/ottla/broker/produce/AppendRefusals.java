@@ -72,6 +72,7 @@ record AppendRefusals(ServingCluster cluster, Topic topic) {
     return switch (outcome.reason()) {
       case NO_LEADER, TERM_CHANGED -> retriable(RefusalCode.NO_LEADER, detail).notAppended();
       case OVERLOADED -> retriable(RefusalCode.OVERLOADED, detail).notAppended();
+      case TOO_MANY_PRODUCERS -> retriable(RefusalCode.TOO_MANY_PRODUCERS, detail).notAppended();
       case TOO_MANY_DELAYED -> retriable(RefusalCode.TOO_MANY_DELAYED, detail).notAppended();
       case DISK_FULL -> retriable(RefusalCode.DISK_FULL, detail).notAppended();
       case TIMED_OUT, FAILED -> retriable(RefusalCode.NOT_COMMITTED, detail).notAppended();

@@ -29,8 +29,7 @@ import org.jspecify.annotations.Nullable;
  * Delivers shares of one topic to their data groups until each share is settled or the time is
  * over. A share that was certainly not appended is sent again if its partition lacks a leader or
  * does not exist yet. A share that may have been appended is sent again only if it has a producer's
- * claim, which makes a retry safe. Nothing is sent again once another node leads. Used once, by the
- * request's thread.
+ * claim, which makes a retry safe. Used once, by the request's thread.
  */
 final class Delivery {
   private static final long FIRST_PAUSE_NANOS = 2_000_000;
@@ -156,7 +155,7 @@ final class Delivery {
 
   /**
    * Sends the shares that are due, all at once, and waits for their outcomes. Returns whether some
-   * are to be sent again, there is time left, and this node may still get their leaders.
+   * are to be sent again, and there is time left.
    */
   private boolean sendAndAwait() {
     send();
@@ -167,10 +166,7 @@ final class Delivery {
         again |= isToSend(k);
       }
     }
-    return again
-        && System.nanoTime() < deadlineNanos
-        && !Thread.currentThread().isInterrupted()
-        && !cluster.isLedElsewhere();
+    return again && System.nanoTime() < deadlineNanos && !Thread.currentThread().isInterrupted();
   }
 
   /**
@@ -243,6 +239,7 @@ final class Delivery {
             case NO_LEADER, TERM_CHANGED -> true;
             case NO_SUCH_PARTITION -> cluster.view().topic(topic.id()).isPresent();
             case OVERLOADED,
+                TOO_MANY_PRODUCERS,
                 TOO_MANY_DELAYED,
                 DISK_FULL,
                 TOO_LARGE,

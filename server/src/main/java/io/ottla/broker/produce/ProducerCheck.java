@@ -39,7 +39,7 @@ final class ProducerCheck {
     if (elsewhere) {
       return Optional.of(unknown(cluster, id));
     }
-    if (!cluster.viewIsCurrent()) {
+    if (!cluster.provesView()) {
       return Optional.of(
           Refusal.of(RefusalCode.NOT_READY, "cluster " + cluster.name() + " is not ready")
               .retrySoon()

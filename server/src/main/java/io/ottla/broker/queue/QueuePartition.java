@@ -5,6 +5,8 @@ import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.coordinate.LeaderWait;
 import io.ottla.broker.serve.DataGroup;
+import io.ottla.broker.serve.LeaderQuestion;
+import io.ottla.broker.serve.QueueQuestion;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.store.DataCommand;
 import io.ottla.broker.store.LedReplica;
@@ -21,13 +23,14 @@ import io.ottla.groups.queue.QueueTable.QueueKey;
 import io.ottla.metadata.Queue;
 import io.ottla.metadata.Topic;
 import java.io.IOException;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Function;
 
-/** One partition of a queue, at its leader. Immutable. */
+/** One partition of a queue, wherever its leader is. Immutable. */
 public record QueuePartition(
     ServingCluster cluster, Queue queue, Topic topic, QueueKey key, QueueRules rules) {
   public PartitionId id() {
@@ -38,39 +41,60 @@ public record QueuePartition(
     return cluster.dataGroup(topic.groupOfPartition().get(key.partition()));
   }
 
-  /** Asks the state; empty while no leader here has it. */
-  public <T> Optional<T> look(Function<QueueState.Moment, T> question) {
-    LedReplica led = group().ledHere().orElse(null);
-    return led == null
-        ? Optional.empty()
-        : led.reader()
-            .range(key.topicId(), key.partition())
-            .flatMap(
-                range ->
-                    led.queues()
-                        .look(key, rules, cluster.clock().millis(), range.endOffset(), question));
+  /** Asks the state; empty while no leader has it. */
+  public <T> Optional<T> look(QueueQuestion<T> question) {
+    LedReplica led =
+        question.isHint() || !cluster.isSpread() ? group().ledHere().orElse(null) : null;
+    return led != null
+        ? led.lookAtQueue(key, rules, cluster.clock().millis(), question::of)
+        : ask(List.of(key), question).getFirst();
+  }
+
+  /** Asks this partition's leader for the states of several partitions of its group. */
+  <T> List<Optional<T>> ask(List<QueueKey> keys, QueueQuestion<T> question) {
+    return group()
+        .ask(new LeaderQuestion.AboutQueue<>(keys, rules, cluster.clock().millis(), question))
+        .orElseGet(() -> Collections.nCopies(keys.size(), Optional.empty()));
   }
 
   boolean isReady() {
-    return look(_ -> true).isPresent();
+    return look(new QueueQuestion.UntilDueMs()).isPresent();
   }
 
   public boolean holds(long lease) {
-    return look(state -> state.holds(lease)).orElse(false);
+    return look(new QueueQuestion.HoldsLease(lease)).orElse(false);
   }
 
   /** Returns about the timestamp of the oldest event that the workers owe. */
   public OptionalLong oldestMs() {
     try {
-      long offset = look(QueueState.Moment::firstOverdue).orElse(QueueState.NEVER);
-      return reader().firstTimestampMs(key.topicId(), key.partition(), offset);
+      long offset = look(new QueueQuestion.FirstOverdue()).orElse(QueueState.NEVER);
+      return reader(offset).firstTimestampMs(key.topicId(), key.partition(), offset);
     } catch (IOException e) {
       return OptionalLong.empty();
     }
   }
 
-  PartitionReader reader() throws IOException {
-    return group().leaderReader().orElseThrow(() -> new IOException("no leader"));
+  /**
+   * Returns a reader for an offset that the state has named. Any reader that has it will do,
+   * however old its proof is.
+   */
+  PartitionReader reader(long offset) throws IOException {
+    return group()
+        .ledHere()
+        .map(LedReplica::reader)
+        .or(
+            () ->
+                group()
+                    .leaderReader(System.nanoTime() - TimeUnit.DAYS.toNanos(1))
+                    .filter(
+                        known ->
+                            known
+                                .range(key.topicId(), key.partition())
+                                .filter(range -> offset < range.endOffset())
+                                .isPresent()))
+        .or(group()::leaderReader)
+        .orElseThrow(() -> new IOException("no leader"));
   }
 
   /** Applies acks, and answers when a majority has them. */
@@ -94,7 +118,7 @@ public record QueuePartition(
             submit(attempt.getAndSet(later)) instanceof Outcome.Worked(WorkResult result)
                 ? Answer.ok(result)
                 : Answer.refused(unavailable()),
-        () -> !cluster.isLedElsewhere());
+        () -> true);
   }
 
   /** Forgets all unfinished events and dead letters, and goes on at this offset. */

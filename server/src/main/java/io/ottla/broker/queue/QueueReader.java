@@ -6,6 +6,7 @@ import io.ottla.broker.read.DecodedBatch;
 import io.ottla.broker.read.ReadLimits;
 import io.ottla.broker.read.RecentBatches;
 import io.ottla.broker.read.RecordCollector;
+import io.ottla.broker.serve.QueueQuestion;
 import io.ottla.broker.traffic.TopicTraffic;
 import io.ottla.groups.queue.QueueChange.Ack;
 import io.ottla.groups.queue.QueueChange.Verdict;
@@ -56,7 +57,7 @@ public final class QueueReader {
     for (int i = from; i < queue.partitions().size() && reading.stop == null; i++) {
       QueuePartition partition = queue.partitions().get(i);
       long first = i == from ? offset : 0;
-      Optional<List<Run>> runs = partition.look(state -> state.deadFrom(first));
+      Optional<List<Run>> runs = partition.look(new QueueQuestion.DeadFrom(first));
       if (runs.isEmpty()) {
         return Answer.refused(partition.unavailable());
       }
@@ -97,7 +98,7 @@ public final class QueueReader {
 
     /** Reads neighbouring events of one batch, or skips a missing one. Returns the next offset. */
     private long readBatch(QueuePartition partition, Run run, long first) throws IOException {
-      DecodedBatch batch = batches.at(partition.reader(), partition.id(), first);
+      DecodedBatch batch = batches.at(partition.reader(first), partition.id(), first);
       List<StoredRecord> records = batch == null ? List.of() : batch.records();
       long offset = first;
       int index = batch == null ? 0 : batch.indexOf(first);

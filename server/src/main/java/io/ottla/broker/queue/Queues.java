@@ -7,6 +7,7 @@ import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.coordinate.LeaderWait;
 import io.ottla.broker.fetch.StartOffsets;
+import io.ottla.broker.serve.LeaderQuestion;
 import io.ottla.broker.serve.Permit;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
@@ -72,9 +73,15 @@ public final class Queues {
     return clusters(cluster)
         .then(
             all -> {
+              boolean isKnown =
+                  all.stream()
+                      .anyMatch(one -> one.isSpread() && one.view().queue(name).isPresent());
               var having =
                   all.stream()
-                      .filter(one -> one.view().queue(name).isPresent() || !one.viewIsCurrent())
+                      .filter(
+                          one ->
+                              !one.knows(view -> isKnown || view.queue(name).isPresent())
+                                  || one.view().queue(name).isPresent())
                       .toList();
               return having.size() == 1
                   ? find(having.getFirst(), name)
@@ -84,7 +91,7 @@ public final class Queues {
 
   /** Finds a queue. The caller gets only the topics that its rights cover, and must have one. */
   public Answer<ServedQueue> find(ServingCluster cluster, String name) {
-    boolean isCertain = cluster.viewIsCurrent();
+    boolean isCertain = cluster.knows(view -> view.queue(name).isPresent());
     Optional<ServedQueue> found = cluster.view().queue(name).map(queue -> served(cluster, queue));
     Optional<Refusal> forbidden =
         forbidden(
@@ -240,10 +247,9 @@ public final class Queues {
     if (cluster.view().queues().size() >= MOST_QUEUES) {
       return Optional.of(tooMany());
     }
-    return cluster
-        .dataGroup(GroupCoordinators.dataGroupOf(name, cluster.dataGroups().size()))
-        .ledHere()
-        .flatMap(led -> led.groups().group(name))
+    return GroupCoordinators.dataGroupOf(cluster, name)
+        .ask(new LeaderQuestion.ConsumerGroups())
+        .flatMap(groups -> groups.group(name))
         .map(_ -> Refusal.of(RefusalCode.GROUP_PROTOCOL, name + " is a consumer group"));
   }
 

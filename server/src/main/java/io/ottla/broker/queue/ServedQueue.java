@@ -3,9 +3,9 @@ package io.ottla.broker.queue;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.coordinate.LeaderWait;
+import io.ottla.broker.serve.QueueQuestion;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.groups.queue.QueueChange.QueueRules;
-import io.ottla.groups.queue.QueueState;
 import io.ottla.groups.queue.QueueState.QueueCounts;
 import io.ottla.groups.queue.QueueTable.QueueKey;
 import io.ottla.metadata.Queue;
@@ -14,7 +14,10 @@ import io.ottla.metadata.Queue.QueueSource;
 import io.ottla.metadata.Topic;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -96,24 +99,50 @@ public record ServedQueue(
 
   /** Waits some seconds until each partition has a leader that knows the queue. */
   public Answer<ServedQueue> whenReady() {
-    return LeaderWait.in(cluster, () -> sum(_ -> QueueCounts.NONE)).then(_ -> Answer.ok(this));
+    return LeaderWait.in(cluster, () -> lookAtAll(new QueueQuestion.UntilDueMs()))
+        .then(_ -> Answer.ok(this));
   }
 
-  /** Returns the sums over all partitions, or a refusal if one has no leader here. */
+  /** Returns the sums over all partitions, or a refusal if one has no leader. */
   public Answer<QueueCounts> counts() {
-    return sum(QueueState.Moment::counts);
+    return lookAtAll(new QueueQuestion.CountEvents())
+        .then(all -> Answer.ok(all.stream().reduce(QueueCounts.NONE, QueueCounts::plus)));
   }
 
-  private Answer<QueueCounts> sum(Function<QueueState.Moment, QueueCounts> count) {
-    QueueCounts sum = QueueCounts.NONE;
+  private <T> Answer<List<T>> lookAtAll(QueueQuestion<T> question) {
+    Function<QueuePartition, Optional<T>> look = look(question);
+    List<T> all = new ArrayList<>();
     for (QueuePartition partition : partitions) {
-      Optional<QueueCounts> counts = partition.look(count);
-      if (counts.isEmpty()) {
+      Optional<T> answer = look.apply(partition);
+      if (answer.isEmpty()) {
         return Answer.refused(partition.unavailable());
       }
-      sum = sum.plus(counts.get());
+      all.add(answer.get());
     }
-    return Answer.ok(sum);
+    return Answer.ok(all);
+  }
+
+  /**
+   * Returns the answers of the partitions, for one thread. A call or a proof serves all partitions
+   * of a group, when the first is needed.
+   */
+  <T> Function<QueuePartition, Optional<T>> look(QueueQuestion<T> question) {
+    Map<QueueKey, Optional<T>> answers = new HashMap<>();
+    return partition -> {
+      if (!cluster.isSpread() || (question.isHint() && !partition.group().isLedElsewhere())) {
+        return partition.look(question);
+      }
+      if (!answers.containsKey(partition.key())) {
+        List<QueueKey> keys =
+            partitions.stream()
+                .filter(one -> one.group().number() == partition.group().number())
+                .map(QueuePartition::key)
+                .toList();
+        Iterator<Optional<T>> each = partition.ask(keys, question).iterator();
+        keys.forEach(key -> answers.put(key, each.next()));
+      }
+      return answers.get(partition.key());
+    };
   }
 
   /** Returns about the time of the oldest event that the workers owe. */

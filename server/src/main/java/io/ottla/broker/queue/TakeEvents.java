@@ -6,6 +6,7 @@ import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.poll.WaitingClient;
 import io.ottla.broker.queue.WorkerLines.Reservation;
 import io.ottla.broker.read.ReadLimits;
+import io.ottla.broker.serve.QueueQuestion;
 import io.ottla.groups.queue.QueueChange.Ack;
 import io.ottla.groups.queue.QueueChange.Work;
 import io.ottla.groups.queue.QueueState.WorkResult;
@@ -117,15 +118,18 @@ public final class TakeEvents {
     }
 
     private boolean awaitsAcks(QueuePartition partition) {
-      return partition.look(state -> state.awaits(acksOf(partition).getFirst())).orElse(false);
+      return partition
+          .look(new QueueQuestion.AwaitsAck(acksOf(partition).getFirst()))
+          .orElse(false);
     }
 
     /** Chooses the partition of an earlier attempt, or one that has events, or that of the acks. */
     private @Nullable Reservation choose(List<QueuePartition> acking) {
       if (request.scope() == LeaseScope.REQUEST && acking.stream().noneMatch(this::awaitsAcks)) {
         var _ = queue.whenReady(); // any partition may have the events of an earlier attempt
+        var holds = queue.look(new QueueQuestion.HoldsLease(request.lease()));
         for (QueuePartition partition : queue.partitions()) {
-          if (partition.holds(request.lease())) {
+          if (holds.apply(partition).orElse(false)) {
             return new Reservation(partition, 0);
           }
         }
@@ -158,7 +162,7 @@ public final class TakeEvents {
         // Another worker may have been quicker, or the log has a gap. That is worth another
         // attempt.
         long graceNanos = next == null ? 0 : TimeUnit.SECONDS.toNanos(1);
-        if (System.nanoTime() - deadlineNanos >= graceNanos || queue.cluster().isLedElsewhere()) {
+        if (System.nanoTime() - deadlineNanos >= graceNanos) {
           return;
         }
       }

@@ -1,14 +1,15 @@
 package io.ottla.broker.queue;
 
 import io.ottla.broker.serve.PartitionWaiters.Waiter;
+import io.ottla.broker.serve.QueueQuestion;
 import io.ottla.broker.store.PartitionId;
-import io.ottla.groups.queue.QueueState;
 import io.ottla.groups.queue.QueueTable.QueueKey;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
@@ -45,10 +46,15 @@ final class WorkerLines {
    */
   @Nullable Reservation reserve(ServedQueue queue, int index, int maxEvents, boolean isPolite) {
     List<QueuePartition> all = queue.partitions();
+    var unreserved = queue.look(new QueueQuestion.DueEvents(maxEvents));
     for (int i = 0; i < all.size() && !queue.queue().settings().paused(); i++) {
       QueuePartition partition = all.get(Math.floorMod((long) index + i, all.size()));
       long others = isPolite ? reserved.getOrDefault(partition.key(), 0L) : 0;
-      long free = partition.look(state -> state.dueEvents(others + maxEvents)).orElse(0L) - others;
+      Optional<Long> due =
+          others == 0
+              ? unreserved.apply(partition)
+              : partition.look(new QueueQuestion.DueEvents(others + maxEvents));
+      long free = due.orElse(0L) - others;
       if (free > 0) {
         reserved.merge(partition.key(), free, Long::sum);
         return new Reservation(partition, free);
@@ -67,8 +73,7 @@ final class WorkerLines {
    * Waits in line for a reservation.
    *
    * @param ended completes if the worker waits no longer
-   * @return null if the wait is over, if the queue's partitions have changed, or if another node
-   *     leads
+   * @return null if the wait is over, or if the queue's partitions have changed
    */
   @Nullable Reservation await(
       ServedQueue queue, int maxEvents, long deadlineNanos, CompletableFuture<?> ended)
@@ -97,13 +102,14 @@ final class WorkerLines {
       var _ = ended.thenRun(waiter::wake);
       while (!ended.isDone() && deadlineNanos - System.nanoTime() > 0) {
         ServedQueue now = queue.current().orElse(null);
-        if (now == null || !keysOf(now).equals(keysOf(queue)) || now.cluster().isLedElsewhere()) {
+        if (now == null || !keysOf(now).equals(keysOf(queue))) {
           break;
         }
         // In this order, an event that becomes due meanwhile is either reserved or ends the sleep.
         long sleepMs =
             now.partitions().stream()
-                .flatMap(one -> one.look(QueueState.Moment::untilDueMs).stream())
+                .map(now.look(new QueueQuestion.UntilDueMs()))
+                .flatMap(Optional::stream)
                 .filter(ms -> ms > 0)
                 .reduce(LOOK_EVERY_MS, Math::min);
         Reservation found = reserve(now, ThreadLocalRandom.current().nextInt(), maxEvents, true);

@@ -200,7 +200,7 @@ public final class BatchReader {
     try {
       return readForAll(from, reading, mine);
     } finally {
-      if (mine.completeExceptionally(new IOException("nothing to share"))) {
+      if (mine.cancel(false)) {
         shared.asMap().remove(reading.start, mine);
       }
     }

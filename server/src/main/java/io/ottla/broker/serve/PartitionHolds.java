@@ -1,9 +1,12 @@
 package io.ottla.broker.serve;
 
 import io.ottla.broker.store.PartitionId;
+import java.time.Duration;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * The partitions of a cluster whose records must stay, since a backup still reads them.
@@ -19,6 +22,29 @@ public final class PartitionHolds {
 
   /** The number of removals under way in each partition. Guarded by this object. */
   private final Map<PartitionId, Integer> removing = new HashMap<>();
+
+  /** The partitions that a backup on another node holds, and until when. Guarded by this object. */
+  private Set<PartitionId> leased = Set.of();
+
+  private long leasedUntilNanos;
+
+  /**
+   * Holds these partitions for another node, in place of those that it held before. Waits as {@link
+   * #hold} does.
+   */
+  public synchronized void lease(Set<PartitionId> partitions, Duration longest)
+      throws InterruptedException {
+    leased = partitions;
+    leasedUntilNanos = System.nanoTime() + longest.toNanos();
+    while (!Collections.disjoint(partitions, removing.keySet())) {
+      wait();
+    }
+  }
+
+  /** Returns the partitions that this process holds. */
+  public synchronized Set<PartitionId> held() {
+    return Set.copyOf(held.keySet());
+  }
 
   /** Holds the partitions, and waits until no removal is under way in any of them. */
   public synchronized void hold(Collection<PartitionId> partitions) throws InterruptedException {
@@ -43,7 +69,8 @@ public final class PartitionHolds {
    * follow once the outcome is known.
    */
   public synchronized boolean beginRemoval(PartitionId partition) {
-    if (held.containsKey(partition)) {
+    if (held.containsKey(partition)
+        || (leased.contains(partition) && System.nanoTime() - leasedUntilNanos < 0)) {
       return false;
     }
     removing.merge(partition, 1, Integer::sum);

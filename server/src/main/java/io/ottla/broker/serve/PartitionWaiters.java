@@ -9,6 +9,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 
 /**
  * The readers that wait for a partition of a cluster to grow. A reader waits for the partition and
@@ -106,5 +107,10 @@ public final class PartitionWaiters {
             });
       }
     }
+  }
+
+  /** Returns whether a reader waits for any of these partitions. */
+  public boolean waitsForAny(Predicate<PartitionId> partitions) {
+    return waiting.keySet().stream().anyMatch(partitions);
   }
 }

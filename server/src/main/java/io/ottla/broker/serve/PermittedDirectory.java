@@ -60,4 +60,14 @@ public record PermittedDirectory(TopicDirectory all, Permit permit) implements T
   public boolean serves(ServingCluster cluster) {
     return all.serves(cluster);
   }
+
+  @Override
+  public boolean provesClusters(Optional<String> name) {
+    return all.provesClusters(name);
+  }
+
+  @Override
+  public OtherNodes otherNodes() {
+    return all.otherNodes();
+  }
 }

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Predicate;
 
 /** A cluster as the use cases of producing and consuming see it. Thread-safe. */
 public interface ServingCluster {
@@ -27,10 +28,18 @@ public interface ServingCluster {
   ClusterView view();
 
   /**
-   * Returns whether the view holds every change that was ever confirmed. Only then is "not found"
-   * certain.
+   * Returns whether the view holds every change that was confirmed before the leaders here took
+   * over. In a process that is alone, it then holds all changes. Never blocks.
    */
   boolean viewIsCurrent();
+
+  /**
+   * Returns whether the view has something, or certainly lacks it. Only the second needs a proof.
+   * The caller reads the view after this.
+   */
+  default boolean knows(Predicate<ClusterView> has) {
+    return has.test(view()) || provesView();
+  }
 
   /**
    * Waits until it is proven that the view holds every change that was confirmed before this call,
@@ -39,7 +48,7 @@ public interface ServingCluster {
    *
    * @return false if that cannot be proven within seconds
    */
-  default boolean provesView() throws InterruptedException {
+  default boolean provesView() {
     return viewIsCurrent();
   }
 
@@ -53,13 +62,25 @@ public interface ServingCluster {
     return true;
   }
 
-  /** Returns whether another node is known to lead, so that waiting for leaders here is in vain. */
-  default boolean isLedElsewhere() {
+  /** Returns whether the cluster is on several nodes. */
+  default boolean isSpread() {
     return false;
+  }
+
+  /**
+   * Returns whether this process answers administrators: it is alone, or it leads the deployment.
+   */
+  default boolean isAdministeredHere() {
+    return true;
   }
 
   /** Returns the data groups, number 1 first. */
   List<? extends DataGroup> dataGroups();
+
+  /** Returns the number of data groups with a replica in this process. */
+  default int dataGroupsHere() {
+    return dataGroups().size();
+  }
 
   /** Returns the data group of this number, from 1. */
   default DataGroup dataGroup(int number) {
@@ -94,13 +115,12 @@ public interface ServingCluster {
   }
 
   /**
-   * Returns the leader of a data group as Kafka's clients know it; empty while there is none here
-   * that accepts entries.
+   * Returns the leader of a data group as Kafka's clients know it; empty while none is known that
+   * accepts entries.
    */
   default Optional<Leadership> shownLeader(int dataGroup) {
     return dataGroup(dataGroup)
-        .replication()
-        .leadership()
+        .leader()
         .map(leader -> new Leadership(shownAs(leader.brokerId()), leader.term()));
   }
 

@@ -38,6 +38,19 @@ public interface TopicDirectory {
     return Activity.CONSTANT;
   }
 
+  /**
+   * Waits until it is proven that this process does not lack the named cluster, or any. False if
+   * that takes seconds.
+   */
+  default boolean provesClusters(Optional<String> name) {
+    return true;
+  }
+
+  /** The other nodes of the deployment. */
+  default OtherNodes otherNodes() {
+    return OtherNodes.NONE;
+  }
+
   /** The rights with which this directory is searched. */
   default Permit permit() {
     return Permit.UNLIMITED;

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -63,11 +64,16 @@ public final class SpaceWatch {
 
   /** Checks every disk. Called by one thread at a time. */
   public void look() {
+    look(_ -> true);
+  }
+
+  /** Does the same for the brokers of these ids. The space of the others is not known. */
+  public void look(IntPredicate isHere) {
     List<MeasuredSpace> before = readings;
     MeasuredSpace[] now = new MeasuredSpace[before.size()];
     boolean allRoomy = true;
     for (int i = 0; i < now.length; i++) {
-      now[i] = look(directories.get(i), before.get(i));
+      now[i] = isHere.test(i + 1) ? look(directories.get(i), before.get(i)) : MeasuredSpace.UNKNOWN;
       allRoomy &= now[i].level() == Level.ROOM;
     }
     readings = List.of(now);

@@ -4,12 +4,17 @@ import io.ottla.broker.sequence.IdWindow;
 import io.ottla.broker.sequence.ProducerClaim.ProducerKey;
 import io.ottla.broker.store.DataCommand.ForgetKafkaProducers;
 import io.ottla.broker.store.DataCommand.ShortenProducers;
+import io.ottla.groups.queue.QueueChange.QueueRules;
+import io.ottla.groups.queue.QueueState;
 import io.ottla.groups.queue.QueueTable;
-import io.ottla.groups.state.GroupView;
+import io.ottla.groups.queue.QueueTable.QueueKey;
+import io.ottla.groups.state.GroupTable;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.stream.LongStream;
 
 /**
@@ -34,10 +39,21 @@ public interface LedReplica {
   PartitionReader reader();
 
   /** Returns the consumer groups that the data group coordinates. */
-  GroupView groups();
+  GroupTable groups();
 
   /** Returns the states of queues in the group's partitions. */
   QueueTable queues();
+
+  /**
+   * Asks the state of a queue as an entry of this time would find it; empty if the queue is not
+   * open here.
+   */
+  default <T> Optional<T> lookAtQueue(
+      QueueKey key, QueueRules rules, long clockMs, Function<QueueState.Moment, T> question) {
+    return reader()
+        .range(key.topicId(), key.partition())
+        .flatMap(range -> queues().look(key, rules, clockMs, range.endOffset(), question));
+  }
 
   /**
    * Returns the time at which each remembered producer last sent something, by producer id. The
@@ -66,4 +82,7 @@ public interface LedReplica {
 
   /** Returns whether any partition would forget a producer now by this command. */
   boolean wouldForget(ForgetKafkaProducers forget);
+
+  /** Returns the summaries of all partitions, as they are now. */
+  List<PartitionSummary> summaries();
 }

@@ -103,6 +103,8 @@ public sealed interface Outcome {
     OVERLOADED,
     /** The partition has no room for more delayed events. */
     TOO_MANY_DELAYED,
+    /** The leader has no memory for one more producer. */
+    TOO_MANY_PRODUCERS,
     /**
      * The disks of too many of the group's brokers are full; the same request may succeed once they
      * have space.

@@ -16,6 +16,9 @@ public interface PartitionListener {
   /** Reports that the partition was dropped. */
   void dropped(UUID topicId, int partition);
 
+  /** Called after the state of a queue in the partition has changed. */
+  default void queueChanged(UUID topicId, int partition) {}
+
   /** The listener that ignores all changes. */
   PartitionListener NONE =
       new PartitionListener() {

@@ -11,10 +11,9 @@ import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
- * Reads the partitions of one replica of a data group. The replica is in this process. Everything
- * that a reader returns is committed. Thread-safe. An {@link IOException} means that this replica
- * cannot answer now, since its broker stops or its disk fails. It never means that a record is
- * missing.
+ * Reads the partitions of one replica of a data group. Everything that a reader returns is
+ * committed. Thread-safe. An {@link IOException} means that this replica cannot answer now, since
+ * its broker stops or its disk fails. It never means that a record is missing.
  */
 public interface PartitionReader extends SegmentSource {
   /**

@@ -25,7 +25,6 @@ import io.ottla.groups.queue.QueueTable;
 import io.ottla.groups.queue.QueueTable.Delay;
 import io.ottla.groups.queue.QueueTable.QueueKey;
 import io.ottla.groups.state.GroupTable;
-import io.ottla.groups.state.GroupView;
 import io.ottla.log.PartitionLog;
 import io.ottla.log.batch.BatchPatch;
 import io.ottla.log.batch.CorruptBatchException;
@@ -226,7 +225,23 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
   }
 
   @Override
-  public GroupView groups() {
+  public List<PartitionSummary> summaries() {
+    return partitions.values().stream()
+        .map(
+            one ->
+                new PartitionSummary(
+                    id(one.metadata()),
+                    one.startOffset(),
+                    one.endOffset(),
+                    one.compactableBelow(),
+                    one.sizeBytes(),
+                    directories.relativePath(one.directoryName()).toString(),
+                    one.log().epochs()))
+        .toList();
+  }
+
+  @Override
+  public GroupTable groups() {
     return groups;
   }
 
@@ -320,6 +335,7 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
     if (change instanceof QueueChange.Open) {
       listener.appended(key.topicId(), key.partition(), replica.endOffset());
     }
+    listener.queueChanged(key.topicId(), key.partition());
     return result.<Outcome>map(Outcome.Worked::new).orElse(Outcome.DONE);
   }
 

@@ -159,7 +159,7 @@ final class ConsumerStream implements EventStream {
           noteSent();
         }
         case Answer.Refused<PollDelivery>(Refusal refusal) -> {
-          if (!refusal.code().retriable()) {
+          if (!refusal.code().retriable() || refusal.isOfOtherNode()) {
             return Answer.refused(refusal);
           }
           if (ended || !left.isPositive()) {

@@ -2,6 +2,7 @@ package io.ottla.broker.upkeep;
 
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.serve.DataGroup;
+import io.ottla.broker.serve.LeaderQuestion;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.store.DataCommand;
 import io.ottla.broker.store.DataCommand.ForgetKafkaProducers;
@@ -71,21 +72,24 @@ public final class ProducerExpiry {
   /** Checks all producers once. */
   public void sweep() {
     Map<Long, Long> lastUsedMs = new HashMap<>();
-    boolean complete = cluster.viewIsCurrent();
+    boolean complete =
+        cluster.viewIsCurrent()
+            && cluster.isAdministeredHere()
+            && !cluster.view().producers().isEmpty();
     for (DataGroup group : cluster.dataGroups()) {
-      Optional<LedReplica> led = group.ledHere();
-      complete &= led.isPresent();
-      led.ifPresent(
-          found ->
-              found
-                  .producersLastUsedMs()
-                  .forEach((id, usedMs) -> lastUsedMs.merge(id, usedMs, Math::max)));
+      Optional<Map<Long, Long>> used =
+          complete ? group.ask(new LeaderQuestion.ProducersLastUsed()) : Optional.empty();
+      complete = used.isPresent();
+      used.ifPresent(
+          found -> found.forEach((id, usedMs) -> lastUsedMs.merge(id, usedMs, Math::max)));
     }
     if (complete) {
       List<Long> idle = idle(lastUsedMs);
       for (int from = 0; from < idle.size(); from += MOST_AT_ONCE) {
         expire(idle.subList(from, Math.min(idle.size(), from + MOST_AT_ONCE)));
       }
+    }
+    if (cluster.viewIsCurrent()) {
       tellDataGroups();
     }
     forgetKafkaProducers(cluster, KAFKA_IDLE);

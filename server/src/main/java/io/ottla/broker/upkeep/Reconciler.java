@@ -1,6 +1,7 @@
 package io.ottla.broker.upkeep;
 
 import io.ottla.broker.serve.DataGroup;
+import io.ottla.broker.serve.LeaderQuestion;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.store.DataCommand;
 import io.ottla.broker.store.LedReplica;
@@ -15,6 +16,7 @@ import io.ottla.metadata.ClusterView;
 import io.ottla.metadata.MetadataCommand;
 import io.ottla.metadata.Queue.QueueSource;
 import io.ottla.metadata.Topic;
+import io.ottla.replication.group.ReplicationGroup.Leadership;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -39,13 +41,14 @@ import org.slf4j.LoggerFactory;
  * is never reused. So it is enough that a view lacks the topic, if that view is proven to be newer
  * than the partition.
  *
- * <p>A restore that no request in this process runs has lost its process or its lead, and is
+ * <p>A restore that no request on the leading node runs has lost its process or its lead, and is
  * abandoned. If its request goes on elsewhere, that request is refused.
  */
 public final class Reconciler implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Reconciler.class);
   private static final Duration IDLE = Duration.ofSeconds(1);
   private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final Duration LOOK_ELSEWHERE = Duration.ofMillis(20);
   private static final int COMMANDS_PER_ENTRY = 500;
 
   private final ServingCluster cluster;
@@ -79,9 +82,13 @@ public final class Reconciler implements AutoCloseable {
 
   /**
    * Waits until more than {@code seen} passes are complete. Returns early at the deadline, or if
-   * the reconciler is closed.
+   * the reconciler is closed. The passes of other nodes are not told here, so it then returns soon.
    */
   public void awaitPassAfter(long seen, long deadlineNanos) throws InterruptedException {
+    if (cluster.isSpread()) {
+      Thread.sleep(LOOK_ELSEWHERE);
+      return;
+    }
     synchronized (monitor) {
       long remaining = deadlineNanos - System.nanoTime();
       while (passes <= seen && !closed && remaining > 0) {
@@ -93,14 +100,8 @@ public final class Reconciler implements AutoCloseable {
 
   /** Returns whether each partition of the topic exists on the leader of its group. */
   public boolean isServed(Topic topic) {
-    return IntStream.range(0, topic.partitions()).allMatch(partition -> isServed(topic, partition));
-  }
-
-  private boolean isServed(Topic topic, int partition) {
-    return cluster
-        .dataGroup(topic.groupOfPartition().get(partition))
-        .leaderReader()
-        .flatMap(leader -> leader.range(topic.id(), partition))
+    return configs(topic)
+        .filter(present -> IntStream.range(0, topic.partitions()).allMatch(present::containsKey))
         .isPresent();
   }
 
@@ -109,13 +110,14 @@ public final class Reconciler implements AutoCloseable {
    * settings.
    */
   public boolean isConfigured(Topic topic) {
-    Map<PartitionId, PartitionConfig> present = new HashMap<>();
-    for (int number : new HashSet<>(topic.groupOfPartition())) {
-      cluster.dataGroup(number).ledHere().ifPresent(led -> present.putAll(led.configs()));
-    }
     PartitionConfig wanted = PartitionConfig.of(topic.config());
-    return IntStream.range(0, topic.partitions())
-        .allMatch(partition -> wanted.equals(present.get(new PartitionId(topic.id(), partition))));
+    return configs(topic)
+        .filter(
+            present ->
+                IntStream.range(0, topic.partitions())
+                    .mapToObj(present::get)
+                    .allMatch(wanted::equals))
+        .isPresent();
   }
 
   /**
@@ -123,14 +125,20 @@ public final class Reconciler implements AutoCloseable {
    * the topic any more.
    */
   public boolean isGone(Topic topic) {
+    return configs(topic).filter(Map::isEmpty).isPresent();
+  }
+
+  /** Returns the topic's partitions at their leaders; empty if one of its groups has none. */
+  private Optional<Map<Integer, PartitionConfig>> configs(Topic topic) {
+    Map<Integer, PartitionConfig> present = new HashMap<>();
     for (int number : new HashSet<>(topic.groupOfPartition())) {
-      Optional<LedReplica> led = cluster.dataGroup(number).ledHere();
-      if (led.isEmpty()
-          || led.get().configs().keySet().stream().anyMatch(p -> p.topicId().equals(topic.id()))) {
-        return false;
+      var ofGroup = cluster.dataGroup(number).ask(new LeaderQuestion.TopicConfigs(topic.id()));
+      if (ofGroup.isEmpty()) {
+        return Optional.empty();
       }
+      present.putAll(ofGroup.get());
     }
-    return true;
+    return Optional.of(present);
   }
 
   private boolean turn() throws InterruptedException {
@@ -161,7 +169,7 @@ public final class Reconciler implements AutoCloseable {
   private void abandonLostRestore() {
     // In this order: a restore runs here before the view has it.
     Optional<Topic> restoring = cluster.view().restoring().stream().findAny();
-    if (restoring.isPresent() && !cluster.isRestoredHere()) {
+    if (restoring.isPresent() && cluster.isAdministeredHere() && !cluster.isRestoredHere()) {
       var answer =
           cluster.submit(new MetadataCommand.AbandonRestore(restoring.get().id()), PATIENCE);
       LOG.info("restore abandoned: cluster={} outcome={}", cluster.name(), answer);
@@ -181,8 +189,10 @@ public final class Reconciler implements AutoCloseable {
   }
 
   private void reconcile(DataGroup group) throws InterruptedException {
+    // A later leader may have a newer view, so nothing that is decided here must reach it.
+    Optional<Leadership> leadership = group.replication().leadership();
     Optional<LedReplica> led = group.ledHere();
-    if (led.isEmpty()) {
+    if (led.isEmpty() || leadership.isEmpty() || !cluster.viewIsCurrent()) {
       return;
     }
     Map<PartitionId, PartitionConfig> present = led.get().configs();
@@ -200,7 +210,7 @@ public final class Reconciler implements AutoCloseable {
     for (int from = 0; from < commands.size(); from += COMMANDS_PER_ENTRY) {
       List<DataCommand> part =
           commands.subList(from, Math.min(from + COMMANDS_PER_ENTRY, commands.size()));
-      var outcome = group.accumulator().submitAndAwait(part);
+      var outcome = group.accumulator().submitInTerm(leadership.get().term(), part);
       LOG.debug(
           "reconciled: cluster={} group={} commands={} outcome={}",
           cluster.name(),

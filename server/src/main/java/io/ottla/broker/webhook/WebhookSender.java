@@ -30,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The worker of one webhook, for as long as this node leads. Thread-safe; the monitor guards all
- * variables.
+ * The worker of one webhook, for the partitions that this node leads. Thread-safe; the monitor
+ * guards all variables.
  */
 final class WebhookSender {
   /** The specification's pauses after each failed delivery. */
@@ -42,7 +42,7 @@ final class WebhookSender {
   private static final int MOST_REQUESTS = 10;
   private static final int MOST_BYTES = 256 * 1024;
   private static final int DOWN_AFTER = 20;
-  private static final int ANSWERS_KEPT = 20;
+  static final int ANSWERS_KEPT = 20;
   private static final Duration PAUSE_AFTER = Duration.ofDays(5);
   private static final Duration WAIT = Duration.ofSeconds(30);
 

@@ -8,6 +8,7 @@ import io.ottla.broker.memory.MemoryShare;
 import io.ottla.broker.queue.Queues;
 import io.ottla.broker.queue.ServedQueue;
 import io.ottla.broker.queue.TakeEvents;
+import io.ottla.broker.serve.OtherNodes.NodeQuestion;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.broker.webhook.TargetConnection.TargetAnswer;
@@ -19,6 +20,7 @@ import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -50,12 +52,35 @@ public final class Webhooks implements AutoCloseable {
             "webhooks", Duration.ofSeconds(1), directory.activity(), this::startSenders);
   }
 
+  private record AskSender(UUID webhook) implements NodeQuestion<SenderState> {
+    @Override
+    public Class<SenderState> answerType() {
+      return SenderState.class;
+    }
+  }
+
+  private record SenderState(boolean isDown, List<TargetAnswer> answers) {}
+
+  private SenderState stateOf(UUID webhook) {
+    WebhookSender sender = senders.get(webhook);
+    return sender == null
+        ? new SenderState(false, List.of())
+        : new SenderState(sender.isDown(), sender.answers());
+  }
+
+  private Stream<SenderState> states(ServedQueue queue) {
+    UUID id = queue.queue().id();
+    return Stream.concat(
+        Stream.of(stateOf(id)), directory.otherNodes().askAll(new AskSender(id)).values().stream());
+  }
+
   public void start() {
+    directory.otherNodes().answer(AskSender.class, asked -> stateOf(asked.webhook()));
     watch.start(Thread.ofVirtual());
   }
 
   boolean sendsFor(ServingCluster cluster) {
-    return !watch.isClosed() && directory.serves(cluster) && !cluster.isLedElsewhere();
+    return !watch.isClosed() && directory.serves(cluster);
   }
 
   private void startSenders() {
@@ -70,7 +95,8 @@ public final class Webhooks implements AutoCloseable {
     return senders.computeIfAbsent(
         queue.queue().id(),
         id -> {
-          WebhookSender sender = new WebhookSender(this, queue.whole());
+          WebhookSender sender =
+              new WebhookSender(this, queue.whole().only(one -> !one.group().isLedElsewhere()));
           Loop.on(Thread.ofVirtual(), "webhook-" + id, () -> turn(id, sender)).start();
           return sender;
         });
@@ -116,12 +142,16 @@ public final class Webhooks implements AutoCloseable {
   public String state(ServedQueue queue) {
     return queue.queue().settings().paused()
         ? "paused"
-        : senderOf(queue).isDown() ? "down" : "sending";
+        : states(queue).anyMatch(SenderState::isDown) ? "down" : "sending";
   }
 
   /** Returns the last answers that this node has got, the newest first. */
   public List<TargetAnswer> answers(ServedQueue queue) {
-    return senderOf(queue).answers();
+    return states(queue)
+        .flatMap(state -> state.answers().stream())
+        .sorted(Comparator.comparing(TargetAnswer::at).reversed())
+        .limit(WebhookSender.ANSWERS_KEPT)
+        .toList();
   }
 
   @Override

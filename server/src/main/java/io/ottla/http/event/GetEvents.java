@@ -120,6 +120,7 @@ public final class GetEvents implements RequestHandler {
   private static EventStream openedOrPassing(Answer<EventStream> opened) throws ProblemException {
     return opened instanceof Answer.Refused<EventStream>(Refusal refusal)
             && refusal.code().retriable()
+            && !refusal.isOfOtherNode()
         ? new RefusedStream(refusal)
         : RequestHandler.orProblem(opened);
   }

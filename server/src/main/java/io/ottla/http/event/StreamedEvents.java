@@ -41,7 +41,10 @@ final class StreamedEvents implements StreamBody {
     switch (events.next(wait)) {
       case Answer.Ok<StreamPart>(StreamPart part) -> form.write(part, out);
       case Answer.Refused<StreamPart>(Refusal refusal) -> {
-        form.write(Problem.of(refusal), out);
+        // If the coordinator has moved, the client connects again, and is passed on to it.
+        if (!refusal.isOfOtherNode()) {
+          form.write(Problem.of(refusal), out);
+        }
         ended = true;
       }
     }

@@ -156,7 +156,8 @@ public final class GetMetrics implements RequestHandler {
 
   /** Adds a queue if this node leads all its partitions. */
   private static void addQueue(Scrape scrape, ServedQueue queue) {
-    if (queue.counts() instanceof Answer.Ok<QueueCounts>(QueueCounts n)) {
+    if (queue.cluster().isAdministeredHere()
+        && queue.counts() instanceof Answer.Ok<QueueCounts>(QueueCounts n)) {
       String cluster = queue.cluster().name();
       String name = queue.queue().name();
       Map.of("new", n.fresh(), "in_work", n.inWork(), "waiting", n.waiting(), "dead", n.dead())

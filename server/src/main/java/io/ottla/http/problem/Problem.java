@@ -35,6 +35,9 @@ public record Problem(
   private static final String RETRY_AFTER = "retry_after_seconds";
   private static final long PATIENT_SECONDS = 60;
 
+  /** The name of an attribute that stays in this process. */
+  private static final String OTHER_NODE = "";
+
   /** Creates a problem that says nothing about appended events. */
   public Problem(
       int status, String code, boolean retriable, String detail, Map<String, Object> attributes) {
@@ -67,6 +70,7 @@ public record Problem(
   /** Adds the fact as a member. A new fact does not compile until it has a name. */
   private static void add(Map<String, Object> members, Fact fact) {
     switch (fact) {
+      case Fact.OfOtherNode other -> members.put(OTHER_NODE, other);
       case Fact.Field(String name) -> members.put("field", name);
       case Fact.Index(int index) -> members.put("index", index);
       case Fact.Id(String id) -> members.put("id", id);
@@ -125,11 +129,18 @@ public record Problem(
     out.raw(retriable ? ",\"retriable\":true" : ",\"retriable\":false");
     attributes.forEach(
         (name, value) -> {
-          out.raw(',').string(name).raw(':');
-          write(out, value);
+          if (!name.equals(OTHER_NODE)) {
+            out.raw(',').string(name).raw(':');
+            write(out, value);
+          }
         });
     appended.ifPresent(known -> out.raw(known == Appended.NO ? NOT_APPENDED : PERHAPS_APPENDED));
     return out.raw('}');
+  }
+
+  /** Returns the node that must answer in place of this problem. */
+  public Optional<Fact.OfOtherNode> otherNode() {
+    return Optional.ofNullable((Fact.OfOtherNode) attributes.get(OTHER_NODE));
   }
 
   private String title() {

@@ -67,8 +67,12 @@ public final class QueueEventRoutes {
 
   public List<Route> routes() {
     return List.of(
-        Route.of("POST", "/queue/{name}/take", request -> work(request, true)).needs(CONSUME),
-        Route.of("POST", "/queue/{name}/ack", request -> work(request, false)).needs(CONSUME),
+        Route.of("POST", "/queue/{name}/take", request -> work(request, true))
+            .ofNode()
+            .needs(CONSUME),
+        Route.of("POST", "/queue/{name}/ack", request -> work(request, false))
+            .ofNode()
+            .needs(CONSUME),
         Route.of("GET", "/queue/{name}/dead", this::listDead).needs(CONSUME),
         Route.of("POST", "/queue/{name}/redrive", r -> settle(r, Verdict.REDRIVE)).needs(OPERATE),
         Route.of("DELETE", "/queue/{name}/dead", r -> settle(r, Verdict.DISCARD)).needs(OPERATE));

@@ -15,18 +15,22 @@ import io.ottla.http.reply.SlowClients.WatchedClient;
 import io.ottla.loop.RecurringTask;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes requests on to the node that leads the deployment, and copies its answers. Thread-safe.
+ * Passes requests on to the node that must answer them, and copies its answers. That is the leading
+ * node for administrators, and the coordinator's node for consumers. Thread-safe.
  *
  * <p>Always true: a request is sent to another node again only if the first one says that it has
  * done nothing, or if it only reads. Otherwise the client is told that the outcome is unknown.
@@ -40,6 +44,9 @@ public final class Relay implements AutoCloseable {
   /** The longest wait for a leading node: longer than an election. */
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+  /** The most nodes to which the connection of one client has connections of its own. */
+  private static final int MOST_UPSTREAMS = 3;
+
   private static final long PAUSE_MILLIS = 20;
   private static final Duration LOOK_EVERY = Duration.ofMillis(100);
   private static final Duration PROOF_LIMIT = Duration.ofSeconds(2);
@@ -50,7 +57,8 @@ public final class Relay implements AutoCloseable {
   private final Nodes nodes;
   private final SlowClients slowClients;
   private final PassedRequests counts;
-  private final Map<ConnectionContext, Upstream> upstreams = new ConcurrentHashMap<>();
+  private final Map<ConnectionContext, Map<Integer, Upstream>> upstreams =
+      new ConcurrentHashMap<>();
   private final RecurringTask watch = new RecurringTask("relay-watch", LOOK_EVERY, this::look);
 
   private Relay(Nodes nodes, SlowClients slowClients, PassedRequests counts) {
@@ -71,17 +79,15 @@ public final class Relay implements AutoCloseable {
    * and never do so.
    */
   private void look() {
-    OptionalInt leading = nodes.leadingNode();
-    if (leading.isPresent()) {
-      upstreams.forEach(
-          (client, upstream) -> {
-            if (upstream.node() != leading.getAsInt()
-                && upstream.hasHadTime()
-                && upstreams.remove(client, upstream)) {
-              upstream.close();
-            }
-          });
-    }
+    upstreams.values().stream()
+        .flatMap(own -> own.values().stream())
+        .filter(Upstream::hasHadTime)
+        .forEach(Upstream::close);
+  }
+
+  /** Returns the way to the leading node. */
+  public Passage toLeadingNode() {
+    return new Passage(nodes::leadingNode, Optional.empty(), OptionalLong.empty());
   }
 
   /** Returns whether this node leads, so that it answers itself. */
@@ -100,7 +106,7 @@ public final class Relay implements AutoCloseable {
         503,
         "no_leader",
         true,
-        "No node leads the deployment at the moment.",
+        "No node can answer this at the moment: a leader is being elected.",
         Map.of("retry_after_seconds", 1));
   }
 
@@ -111,30 +117,24 @@ public final class Relay implements AutoCloseable {
    * @throws ProblemException if no node has answered. Nothing was written to the client then
    */
   public boolean pass(
-      RequestHead head, ArrivingBody body, WatchedClient client, ClientWatch clientWatch)
-      throws ProblemException, InterruptedException {
-    return pass(head, body, keep(body, client), client, clientWatch);
-  }
-
-  /**
-   * Passes a request on as the other method does.
-   *
-   * @param kept the whole body as it was sent; null if nothing of it has been read
-   */
-  public boolean pass(
       RequestHead head,
       ArrivingBody body,
-      byte @Nullable [] kept,
+      Passage passage,
       WatchedClient client,
       ClientWatch clientWatch)
       throws ProblemException, InterruptedException {
+    byte @Nullable [] kept =
+        passage.body().isPresent()
+            ? Arrays.copyOf(passage.body().get().array(), passage.body().get().limit())
+            : keep(body, client);
     long startNanos = System.nanoTime();
     AtomicReference<@Nullable Upstream> current = new AtomicReference<>();
     if (kept != null) {
       clientWatch.start(() -> closeIfAny(current.get()));
     }
     while (true) {
-      Upstream upstream = connect(client, startNanos);
+      Upstream upstream = connect(client, passage.node(), startNanos);
+      upstream.carry(passage);
       current.set(upstream);
       boolean sent = false;
       try {
@@ -147,11 +147,12 @@ public final class Relay implements AutoCloseable {
           }
         }
         forget(client, upstream);
+        pause(startNanos);
       } catch (IOException e) {
         forget(client, upstream);
         LOG.debug("the leading node has not answered: node={}", upstream.node(), e);
         boolean mayRepeat = kept != null && (!sent || isRead(head));
-        if (!mayRepeat || !awaitOther(upstream.node(), startNanos)) {
+        if (!mayRepeat || !awaitOther(passage.node(), upstream.node(), startNanos)) {
           counts.notAnswered();
           throw unanswered(client, sent);
         }
@@ -173,9 +174,10 @@ public final class Relay implements AutoCloseable {
   }
 
   /** Waits until another node leads. Returns false if none does in time. */
-  private boolean awaitOther(int former, long startNanos) throws InterruptedException {
+  private static boolean awaitOther(Supplier<OptionalInt> node, int former, long startNanos)
+      throws InterruptedException {
     while (isPatient(startNanos)) {
-      OptionalInt leading = nodes.leadingNode();
+      OptionalInt leading = node.get();
       if (leading.isPresent() && leading.getAsInt() != former) {
         return true;
       }
@@ -231,7 +233,7 @@ public final class Relay implements AutoCloseable {
             503,
             "not_committed",
             true,
-            "The node that leads the deployment did not answer: what became of the request is not"
+            "The node that has the request did not answer: what became of the request is not"
                 + " known.",
             Map.of());
     return new ProblemException(
@@ -289,58 +291,59 @@ public final class Relay implements AutoCloseable {
     }
   }
 
-  /** Returns a connection to the leading node, and waits for one if necessary. */
-  private Upstream connect(WatchedClient client, long startNanos)
+  /** Returns a connection to the node that must answer, and waits for one if necessary. */
+  private Upstream connect(WatchedClient client, Supplier<OptionalInt> node, long startNanos)
       throws ProblemException, InterruptedException {
     ConnectionContext connection = client.connection();
+    Map<Integer, Upstream> own =
+        upstreams.computeIfAbsent(connection, _ -> new ConcurrentHashMap<>());
     while (true) {
-      OptionalInt leading = nodes.leadingNode();
-      Upstream there = upstreams.get(connection);
-      if (there != null && leading.isPresent() && there.node() == leading.getAsInt()) {
-        return there;
-      }
-      if (leading.isPresent()) {
-        try { // this node itself may lead by now, and is then asked like any other
-          Upstream opened =
-              Upstream.open(
-                  nodes,
-                  leading.getAsInt(),
-                  ClientInfo.of(connection.remotePeer(), connection.isSecure()));
-          Upstream before = upstreams.put(connection, opened);
-          if (before != null) {
-            before.close();
+      OptionalInt wanted = node.get();
+      try { // this node itself may be the one by now, and is then asked like any other
+        if (wanted.isPresent()) {
+          int id = wanted.getAsInt();
+          if (!own.containsKey(id)) {
+            own.values().stream()
+                .skip(MOST_UPSTREAMS - 1)
+                .toList()
+                .forEach(spare -> forget(client, spare));
+            own.put(
+                id,
+                Upstream.open(
+                    nodes, id, ClientInfo.of(connection.remotePeer(), connection.isSecure())));
           }
-          return opened;
-        } catch (IOException e) {
-          LOG.debug("the leading node cannot be reached: node={}", leading.getAsInt(), e);
+          return own.get(id);
         }
+      } catch (IOException e) {
+        LOG.debug("a node cannot be reached: node={}", wanted, e);
       }
-      if (!isPatient(startNanos)) {
-        counts.notAnswered();
-        Problem problem = notLeading();
-        throw new ProblemException(
-            client.produces() ? problem.withAppendedUnlessSaid(Appended.NO) : problem);
-      }
-      TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+      pause(startNanos);
     }
   }
 
+  private void pause(long startNanos) throws ProblemException, InterruptedException {
+    if (!isPatient(startNanos)) {
+      counts.notAnswered();
+      throw new ProblemException(notLeading());
+    }
+    TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+  }
+
   private void forget(WatchedClient client, Upstream upstream) {
-    upstreams.remove(client.connection(), upstream);
+    Optional.ofNullable(upstreams.get(client.connection()))
+        .ifPresent(own -> own.remove(upstream.node(), upstream));
     upstream.close();
   }
 
   /** Called when a client's connection has ended. */
   public void ended(ConnectionContext connection) {
-    Upstream left = upstreams.remove(connection);
-    if (left != null) {
-      left.close();
-    }
+    Optional.ofNullable(upstreams.remove(connection))
+        .ifPresent(own -> own.values().forEach(Upstream::close));
   }
 
   @Override
   public void close() {
     watch.close();
-    upstreams.values().forEach(Upstream::close);
+    upstreams.keySet().forEach(this::ended);
   }
 }

@@ -11,19 +11,22 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The connection to the leading node for one client's connection. One owner, the client
  * connection's thread; any thread may close it.
  */
 final class Upstream implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(Upstream.class);
 
-  private static final String EXPECT = "Expect";
+  private static final List<String> OWN_HEADERS = List.of("Expect", Passage.CONSUMER);
+  private static final List<String> BODY_HEADERS =
+      List.of("Content-Length", "Content-Encoding", "Transfer-Encoding");
   private static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(700);
   private static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -33,6 +36,8 @@ final class Upstream implements AutoCloseable {
   private final OutputStream out;
   private long usedNanos = System.nanoTime();
   private volatile boolean closed;
+  private volatile Passage passage =
+      new Passage(OptionalInt::empty, Optional.empty(), OptionalLong.empty());
 
   /** When the node was first seen not to lead any more; 0 before. Used by one watching thread. */
   private long deposedNanos;
@@ -57,16 +62,20 @@ final class Upstream implements AutoCloseable {
     }
   }
 
+  /** Says which request comes next. */
+  void carry(Passage next) {
+    passage = next;
+  }
+
   /**
-   * Returns whether the node has had a moment to answer since this was first asked, which is when
-   * it had lost its lead.
+   * Returns whether another node has had to answer the last request for a while. Only the relay's
+   * watch calls it.
    */
   boolean hasHadTime() {
     long now = System.nanoTime();
-    if (deposedNanos == 0) {
-      deposedNanos = now;
-    }
-    return now - deposedNanos > GRACE_NANOS;
+    boolean isDeposed = passage.node().get().orElse(node) != node;
+    deposedNanos = !isDeposed ? 0 : deposedNanos == 0 ? now : deposedNanos;
+    return isDeposed && now - deposedNanos > GRACE_NANOS;
   }
 
   int node() {
@@ -81,22 +90,8 @@ final class Upstream implements AutoCloseable {
    * Returns whether a request can be sent. A node that has ended shows it only to those who read.
    * The node sends nothing without a request.
    */
-  boolean isAlive() throws IOException {
-    if (closed || System.nanoTime() - usedNanos < QUIET_NANOS) {
-      return !closed;
-    }
-    connection.socket().setSoTimeout(1);
-    try {
-      int unexpected = in.read();
-      LOG.debug("the node has ended the connection: read={}", unexpected);
-      return false;
-    } catch (SocketTimeoutException e) {
-      return !closed;
-    } catch (IOException e) {
-      return false;
-    } finally {
-      connection.socket().setSoTimeout(0);
-    }
+  boolean isAlive() {
+    return !closed && (System.nanoTime() - usedNanos < QUIET_NANOS || connection.isAlive());
   }
 
   /** Sends the head of a request. Its body, if any, has to follow. */
@@ -109,12 +104,22 @@ final class Upstream implements AutoCloseable {
     }
     text.append(head.isHttp10() ? " HTTP/1.0\r\n" : " HTTP/1.1\r\n");
     for (Header header : head.headers().all()) {
-      if (!header.name().equalsIgnoreCase(EXPECT)) {
+      boolean isReplaced =
+          passage.body().isPresent()
+              && BODY_HEADERS.stream().anyMatch(header.name()::equalsIgnoreCase);
+      if (!isReplaced && OWN_HEADERS.stream().noneMatch(header.name()::equalsIgnoreCase)) {
         for (String value : header.allValues()) {
           text.append(header.name()).append(": ").append(value).append("\r\n");
         }
       }
     }
+    passage
+        .body()
+        .filter(ByteBuffer::hasRemaining)
+        .ifPresent(body -> text.append("Content-Length: ").append(body.remaining()).append("\r\n"));
+    passage
+        .consumer()
+        .ifPresent(id -> text.append(Passage.CONSUMER + ": ").append(id).append("\r\n"));
     out.write(text.append("\r\n").toString().getBytes(ISO_8859_1));
   }
 

@@ -43,12 +43,12 @@ public final class ConsumerRoutes {
 
   public List<Route> routes() {
     return List.of(
-        Route.of("POST", "/consumer", this::create).needs(CONSUME),
+        Route.of("POST", "/consumer", this::create).ofNode().needs(CONSUME),
         Route.listing("/consumer", this::list).needs(DESCRIBE),
-        Route.listing("/consumer/{id}", this::describe).needs(DESCRIBE),
-        Route.of("DELETE", "/consumer/{id}", this::delete).needs(CONSUME),
-        Route.of("POST", "/consumer/{id}/heartbeat", this::heartbeat).needs(CONSUME),
-        Route.of("POST", "/consumer/{id}/seek", this::seek).needs(CONSUME));
+        Route.listing("/consumer/{id}", this::describe).ofNode().needs(DESCRIBE),
+        Route.of("DELETE", "/consumer/{id}", this::delete).ofNode().needs(CONSUME),
+        Route.of("POST", "/consumer/{id}/heartbeat", this::heartbeat).ofNode().needs(CONSUME),
+        Route.of("POST", "/consumer/{id}/seek", this::seek).ofNode().needs(CONSUME));
   }
 
   /** {@code POST /consumer}: makes a consumer of one or several topics. */

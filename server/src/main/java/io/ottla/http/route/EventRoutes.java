@@ -42,8 +42,8 @@ public final class EventRoutes {
 
   public List<Route> routes() {
     return List.of(
-        Route.of("POST", "/events", publishing()).needs(PRODUCE),
-        Route.of("GET", "/events", this::read).needs(CONSUME).withEffects());
+        Route.of("POST", "/events", publishing()).ofNode().needs(PRODUCE),
+        Route.of("GET", "/events", this::read).ofNode().needs(CONSUME).withEffects());
   }
 
   private Map<Media, Handling> publishing() {

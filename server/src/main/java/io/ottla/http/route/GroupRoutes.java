@@ -33,8 +33,8 @@ public final class GroupRoutes {
   public List<Route> routes() {
     return List.of(
         Route.listing("/group", this::list).needs(DESCRIBE),
-        Route.listing("/group/{name}", this::describe).needs(DESCRIBE),
-        Route.of("DELETE", "/group/{name}", this::delete).needs(OPERATE));
+        Route.listing("/group/{name}", this::describe).ofNode().needs(DESCRIBE),
+        Route.of("DELETE", "/group/{name}", this::delete).ofNode().needs(OPERATE));
   }
 
   record ListedGroups(List<ListedGroup> groups) {}

@@ -5,15 +5,15 @@ import static io.ottla.access.right.Action.OPERATE;
 import static io.ottla.http.request.RequestHandler.orProblem;
 
 import io.ottla.broker.UseCases;
-import io.ottla.broker.administer.NodeDescription;
+import io.ottla.broker.administer.NodeDescription.NodeList;
+import io.ottla.broker.answer.Answer;
 import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.json.JsonBuffer;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.reply.Reply;
 import io.ottla.http.request.Request;
 import io.ottla.http.request.Route;
 import java.util.List;
 import java.util.Set;
+import java.util.function.IntFunction;
 
 /** The routes of nodes. Thread-safe. */
 public final class NodeRoutes {
@@ -29,35 +29,28 @@ public final class NodeRoutes {
   public List<Route> routes() {
     return List.of(
         Route.of("GET", "/node", this::list).needs(DESCRIBE).ofNode(),
-        Route.of("POST", "/node/{id}/replace", this::replace).needs(OPERATE));
+        change("POST", "/node/{id}/replace", id -> use.administerNodes().replace(id)),
+        change("POST", "/node/{id}/drain", id -> use.administerNodes().drain(id, true)),
+        change("DELETE", "/node/{id}/drain", id -> use.administerNodes().drain(id, false)),
+        change("DELETE", "/node/{id}", id -> use.administerNodes().remove(id)));
   }
 
   /** {@code GET /node}: the nodes of the deployment, as the node that is asked sees them. */
   private Reply list(Request request) throws InvalidJsonException {
     request.fields(Set.of());
-    return Reply.json(200, json(use.administerNodes().all(ownUrl)));
+    return Reply.json(200, use.administerNodes().all(ownUrl));
   }
 
-  private static JsonBuffer json(List<NodeDescription> nodes) {
-    JsonBuffer out = new JsonBuffer(256).raw("{\"nodes\":[");
-    String comma = "";
-    for (NodeDescription node : nodes) {
-      out.raw(comma).raw("{\"id\":").number(node.id());
-      out.raw(",\"url\":").string(node.url());
-      out.raw(",\"state\":").string(node.isUp() ? "up" : "unreachable");
-      out.raw(node.isLeading() ? ",\"leading\":true" : ",\"leading\":false");
-      out.raw(node.isAsked() ? ",\"asked\":true}" : ",\"asked\":false}");
-      comma = ",";
-    }
-    return out.raw("]}");
-  }
-
-  /**
-   * {@code POST /node/{id}/replace}: gives the place of a lost node to the one that waits to join.
-   */
-  private Reply replace(Request request) throws InvalidJsonException, ProblemException {
-    request.fields(Set.of());
-    int id = (int) request.pathNumber(0, 3).orElse(0);
-    return Reply.json(200, json(orProblem(use.administerNodes().replace(id))));
+  /** Changes the node that the path names, and answers with all nodes. */
+  private static Route change(String method, String path, IntFunction<Answer<NodeList>> change) {
+    return Route.of(
+            method,
+            path,
+            request -> {
+              request.fields(Set.of());
+              return Reply.json(
+                  200, orProblem(change.apply((int) request.pathNumber(0, 6).orElse(0))));
+            })
+        .needs(OPERATE);
   }
 }

@@ -43,8 +43,8 @@ public final class OffsetRoutes {
 
   public List<Route> routes() {
     return List.of(
-        Route.of("POST", "/offset", this::commit).needs(CONSUME),
-        Route.listing("/offset", this::describe).needs(DESCRIBE));
+        Route.of("POST", "/offset", this::commit).ofNode().needs(CONSUME),
+        Route.listing("/offset", this::describe).ofNode().needs(DESCRIBE));
   }
 
   /**

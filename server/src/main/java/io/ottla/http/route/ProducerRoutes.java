@@ -30,7 +30,7 @@ public final class ProducerRoutes {
 
   public List<Route> routes() {
     return List.of(
-        Route.of("POST", "/producer", this::register).needs(PRODUCE),
+        Route.of("POST", "/producer", this::register).ofNode().needs(PRODUCE),
         Route.of("GET", "/producer", this::list).needs(DESCRIBE));
   }
 

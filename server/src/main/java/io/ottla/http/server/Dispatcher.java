@@ -6,6 +6,8 @@ import io.helidon.http.Headers;
 import io.helidon.webserver.CloseConnectionException;
 import io.ottla.access.caller.Principal;
 import io.ottla.access.right.Action;
+import io.ottla.broker.answer.Fact;
+import io.ottla.broker.coordinate.ConsumerRegistration;
 import io.ottla.broker.memory.MemoryClaim;
 import io.ottla.broker.memory.MemoryShare;
 import io.ottla.http.admission.Admission;
@@ -24,7 +26,7 @@ import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.metrics.ServerCounts;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
-import io.ottla.http.relay.Relay;
+import io.ottla.http.relay.Passage;
 import io.ottla.http.reply.ClientWatch;
 import io.ottla.http.reply.Gzip;
 import io.ottla.http.reply.Reply;
@@ -42,6 +44,7 @@ import io.ottla.http.request.Route.Handling;
 import io.ottla.http.request.Route.Permission;
 import io.ottla.http.server.NodeRole.Answerer;
 import io.ottla.http.server.RouteTable.Match;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -107,7 +110,7 @@ final class Dispatcher {
     this.requests = requests;
     this.mostBodyBytes = mostBodyBytes;
     this.streams = streams;
-    this.role = new NodeRole(hosts, streams);
+    this.role = new NodeRole(hosts);
     this.context =
         new ArrivingBody.BodyContext(requests, slowClients.limits().silence(), () -> stopping);
   }
@@ -190,9 +193,11 @@ final class Dispatcher {
         reply =
             answerer == Answerer.THIS_LEADER
                 ? answerAsLeader(request, client, arriving, memory)
-                : answer(request, client, arriving, memory);
-        if (role.isForNextLeader(reply) && arriving.isKeptAsSent(request)) {
-          return role.passLate(request, body, whole.bytes(), client, watch, stopping);
+                : answerAsNode(request, client, arriving, memory);
+        Passage passage =
+            reply.problem().flatMap(Problem::otherNode).map(arriving::passage).orElse(null);
+        if (passage != null) {
+          return role.passLate(request, body, passage, client, watch, stopping);
         }
       } catch (ProblemException e) {
         reply = NodeRole.refusal(e.problem(), client);
@@ -234,9 +239,20 @@ final class Dispatcher {
   private Reply answerAsLeader(
       RequestHead request, WatchedClient client, Exchange arriving, RequestMemory memory)
       throws InterruptedException {
-    return role.awaitGroups(request)
-        ? role.proven(request, answer(request, client, arriving, memory), client)
-        : NodeRole.refusal(Relay.notLeading(), client);
+    role.renewViews();
+    return role.proven(request, answer(request, client, arriving, memory), client);
+  }
+
+  private Reply answerAsNode(
+      RequestHead request, WatchedClient client, Exchange arriving, RequestMemory memory) {
+    Optional<String> consumer =
+        CountedInput.isPassed(client.connection())
+            ? request.headers().first(Passage.CONSUMER)
+            : Optional.empty();
+    return consumer.isEmpty()
+        ? answer(request, client, arriving, memory)
+        : ScopedValue.where(ConsumerRegistration.REGISTERED, Long.valueOf(consumer.get()))
+            .call(() -> answer(request, client, arriving, memory));
   }
 
   private void stream(
@@ -334,12 +350,12 @@ final class Dispatcher {
       this.watch = watch;
     }
 
-    /** Returns whether the request was handled, and its body is still there, byte for byte. */
-    private boolean isKeptAsSent(RequestHead request) {
-      return read != null
-          && whole.lengthBytes() == body.promisedBytes()
-          && whole.lengthBytes() == whole.bytes().length
-          && request.headers().first(HeaderNames.CONTENT_ENCODING).isEmpty();
+    /** Returns the way of a request whose body has been read. */
+    private Passage passage(Fact.OfOtherNode other) {
+      return new Passage(
+          other.node(),
+          Optional.of(ByteBuffer.wrap(whole.bytes(), 0, whole.lengthBytes())),
+          other.consumer());
     }
   }
 

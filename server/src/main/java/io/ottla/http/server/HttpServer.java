@@ -258,7 +258,7 @@ public final class HttpServer {
     Relay made = Relay.start(nodes, slowClients, dispatcher.counts().passed());
     relay = made;
     dispatcher.role().passOnBy(made);
-    nodes.onChange(dispatcher.role()::leadershipMayHaveChanged);
+
     nodes.serve(Relay.SERVICE, this::servePassed);
   }
 

@@ -17,8 +17,6 @@ record Brokers(ServingCluster cluster, List<BrokerEndpoint> reachable) {
   /** The number that stands for no broker. */
   static final int NONE = -1;
 
-  private static final int METADATA = 0;
-
   static Brokers of(ServingCluster cluster) {
     return new Brokers(
         cluster, cluster.endpoints().stream().filter(BrokerEndpoint::isReachable).toList());
@@ -47,7 +45,9 @@ record Brokers(ServingCluster cluster, List<BrokerEndpoint> reachable) {
    * first. Any broker takes changes, as long as its node leads.
    */
   int controller() {
-    return leaderOf(METADATA)
+    return cluster
+        .entrances()
+        .flatMap(all -> find(all.controller().orElse(NONE)))
         .or(() -> reachable.stream().findFirst())
         .map(BrokerEndpoint::id)
         .orElse(NONE);

@@ -57,12 +57,7 @@ final class Metadata implements Handler<MetadataRequestData> {
     if (!call.body().allowAutoTopicCreation()) {
       return new Response.Ready(new MetadataResponse(answer, call.version()));
     }
-    if (call.seat().isLedElsewhere()
-        && named(answer, Errors.LEADER_NOT_AVAILABLE).stream()
-            .anyMatch(topic -> firstUse.wouldCreate(call, topic))) {
-      // Clients ask any broker, and turn to another one only if the connection ends.
-      return new Response.Last(new MetadataResponse(answer, call.version()));
-    }
+
     List<String> missing = named(answer, Errors.UNKNOWN_TOPIC_OR_PARTITION);
     return new Response.Ready(
         new MetadataResponse(missing.isEmpty() ? answer : afterUse(call, missing), call.version()));
@@ -147,7 +142,7 @@ final class Metadata implements Handler<MetadataRequestData> {
       this.cluster = cluster;
       this.permit = permit;
       this.version = version;
-      this.isCurrent = cluster.viewIsCurrent();
+      this.isCurrent = cluster.provesView();
       this.view = cluster.view();
       this.partitions = new TopicPartitions(cluster, brokers);
     }

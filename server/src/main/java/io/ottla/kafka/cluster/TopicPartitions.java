@@ -3,6 +3,7 @@ package io.ottla.kafka.cluster;
 import io.ottla.broker.layout.ClusterLayout;
 import io.ottla.broker.serve.BrokerEndpoint;
 import io.ottla.broker.serve.ServingCluster;
+import io.ottla.metadata.ClusterIdentity;
 import io.ottla.metadata.Topic;
 import io.ottla.replication.group.ReplicationGroup.Leadership;
 import java.util.ArrayList;
@@ -20,28 +21,30 @@ final class TopicPartitions {
   private static final int UNKNOWN_EPOCH = -1;
 
   /** The state of each data group, number 1 first. */
-  private final List<Placement> groups;
+  private final List<GroupHolders> groups;
 
   /**
    * The leader and the replicas of a data group.
    *
    * @param leader the leading broker, or {@link Brokers#NONE}
    */
-  private record Placement(int leader, int epoch, List<Integer> replicas, List<Integer> inSync) {}
+  private record GroupHolders(
+      int leader, int epoch, List<Integer> replicas, List<Integer> inSync) {}
 
   TopicPartitions(ServingCluster cluster, Brokers brokers) {
-    int count = cluster.dataGroups().size();
-    List<Placement> made = new ArrayList<>();
+    Optional<ClusterIdentity> identity = cluster.view().identity();
+    int count = identity.map(ClusterIdentity::dataGroups).orElse(0);
+    List<GroupHolders> made = new ArrayList<>();
     for (int number = 1; number <= count; number++) {
       Optional<Leadership> leadership = cluster.shownLeader(number);
-      Optional<BrokerEndpoint> leader =
-          leadership.isPresent()
-              ? brokers.find(leadership.get().brokerId())
-              : brokers.leaderOf(number);
+      Optional<BrokerEndpoint> leader = leadership.flatMap(known -> brokers.find(known.brokerId()));
       List<Integer> replicas =
-          ClusterLayout.replicas(number, count).stream().map(cluster::shownAs).distinct().toList();
+          ClusterLayout.replicas(identity.orElseThrow(), number).stream()
+              .map(cluster::shownAs)
+              .distinct()
+              .toList();
       made.add(
-          new Placement(
+          new GroupHolders(
               leader.map(BrokerEndpoint::id).orElse(Brokers.NONE),
               leader.isPresent() && leadership.isPresent()
                   ? Math.toIntExact(leadership.get().term())
@@ -56,7 +59,7 @@ final class TopicPartitions {
   List<MetadataResponsePartition> of(Topic topic) {
     List<MetadataResponsePartition> partitions = new ArrayList<>();
     for (int partition = 0; partition < topic.partitions(); partition++) {
-      Placement held = groups.get(topic.groupOfPartition().get(partition) - 1);
+      GroupHolders held = groups.get(topic.groupOfPartition().get(partition) - 1);
       partitions.add(
           new MetadataResponsePartition()
               .setPartitionIndex(partition)

@@ -26,11 +26,7 @@ final class InitProducerId implements Handler<InitProducerIdRequestData> {
       return new Response.Ready(
           new InitProducerIdResponse(answer.setErrorCode(Errors.UNSUPPORTED_VERSION.code())));
     }
-    if (call.seat().isLedElsewhere()) {
-      // After an error, Java's client asks the same broker for ever. Without a connection, it asks
-      // another one.
-      return new Response.Close("only the leading node gives out producer ids");
-    }
+
     String cluster = call.seat().cluster().name();
     return new Response.Ready(
         new InitProducerIdResponse(

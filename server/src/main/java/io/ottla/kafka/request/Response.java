@@ -32,9 +32,6 @@ public sealed interface Response {
     }
   }
 
-  /** The answer, behind which the connection is closed, so that the client asks another broker. */
-  record Last(AbstractResponse body) implements Response {}
-
   /** No answer, as the client has asked for none. */
   record Nothing() implements Response {}
 

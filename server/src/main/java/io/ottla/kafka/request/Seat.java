@@ -12,7 +12,6 @@ import java.util.OptionalInt;
  * @param brokerId the number by which clients know the broker, from 1
  */
 public record Seat(ServingCluster cluster, int brokerId) {
-  private static final int METADATA = 0;
 
   /** Returns the leader of a data group; empty while there is none that accepts entries. */
   public Optional<Leadership> leaderOf(int dataGroup) {
@@ -28,7 +27,7 @@ public record Seat(ServingCluster cluster, int brokerId) {
         .entrances()
         .filter(
             all -> {
-              OptionalInt leader = all.knownLeader(METADATA);
+              OptionalInt leader = all.controller();
               return leader.isPresent() && !all.runningHere().contains(leader.getAsInt());
             })
         .isPresent();

@@ -68,9 +68,6 @@ final class KafkaConnection {
   /** Whether the next request may come after one pause. Used by the reader only. */
   private boolean pausesOnce;
 
-  /** Whether a {@link Response.Last} was written. Used by the reader only. */
-  private boolean isAnsweredLast;
-
   KafkaConnection(Wire wire, Seat seat, Service service) {
     this.wire = wire;
     this.seat = seat;
@@ -130,7 +127,7 @@ final class KafkaConnection {
     RequestFrame frame = next();
     while (frame != null && begin()) {
       boolean isBare = answer(frame);
-      if (caller.isRefused() || isAnsweredLast) {
+      if (caller.isRefused()) {
         return;
       }
       if (isBare) {
@@ -350,10 +347,7 @@ final class KafkaConnection {
             written.run();
           }
         }
-        case Response.Last(AbstractResponse body) -> {
-          write(body);
-          isAnsweredLast = true;
-        }
+
         case Response.Nothing() -> {
           // The client waits for no answer.
         }

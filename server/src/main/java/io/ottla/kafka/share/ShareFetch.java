@@ -237,7 +237,8 @@ final class ShareFetch {
 
   private Errors absence(PartitionId id) {
     ServingCluster cluster = call.seat().cluster();
-    return cluster.viewIsCurrent() && cluster.view().topic(id.topicId()).isEmpty()
+    return cluster.knows(view -> view.topic(id.topicId()).isPresent())
+            && cluster.view().topic(id.topicId()).isEmpty()
         ? Errors.UNKNOWN_TOPIC_ID
         : Errors.NOT_LEADER_OR_FOLLOWER;
   }

@@ -7,8 +7,8 @@ import static io.ottla.kafka.topic.Administration.kafkaId;
 import io.ottla.access.right.Action;
 import io.ottla.broker.queue.QueuePartition;
 import io.ottla.broker.queue.ServedQueue;
+import io.ottla.broker.serve.QueueQuestion;
 import io.ottla.broker.serve.ServingCluster;
-import io.ottla.groups.queue.QueueState;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Response;
 import io.ottla.metadata.Queue;
@@ -69,9 +69,10 @@ final class ShareOffsets {
   private static DescribeShareGroupOffsetsResponseTopic places(Topic topic, ServedQueue queue) {
     var places = new DescribeShareGroupOffsetsResponseTopic();
     for (QueuePartition one : queue.in(topic).partitions()) {
-      var lag = one.look(QueueState.Moment::counts).map(n -> n.fresh() + n.inWork() + n.waiting());
+      var lag =
+          one.look(new QueueQuestion.CountEvents()).map(n -> n.fresh() + n.inWork() + n.waiting());
       var place = new DescribeShareGroupOffsetsResponsePartition().setLag(lag.orElse(-1L));
-      place.setStartOffset(one.look(QueueState.Moment::firstUnfinished).orElse(-1L));
+      place.setStartOffset(one.look(new QueueQuestion.FirstUnfinished()).orElse(-1L));
       places.partitions().add(place.setPartitionIndex(one.key().partition()).setLeaderEpoch(-1));
     }
     return places.setTopicName(topic.name()).setTopicId(kafkaId(topic.id()));

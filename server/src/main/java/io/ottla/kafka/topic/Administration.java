@@ -46,9 +46,13 @@ public final class Administration {
    * this broker.
    */
   static Answer<String> operable(Call<?> call, String topic) {
-    if (call.seat().isLedElsewhere()) {
-      return Answer.refused(RefusalCode.COORDINATOR_CHANGED, "another node leads the cluster");
-    }
+    return call.seat().isLedElsewhere()
+        ? Answer.refused(RefusalCode.COORDINATOR_CHANGED, "another node leads the cluster")
+        : permitted(call, topic);
+  }
+
+  /** Returns the name of a topic if the caller may create, change and delete it. */
+  static Answer<String> permitted(Call<?> call, String topic) {
     Permit permit = new Permit(call.client().principal().rights(), Action.OPERATE);
     return permit
         .refusalOfTopic(call.seat().cluster().name(), topic, Optional.empty())

@@ -57,7 +57,7 @@ final class DeleteRecords implements Handler<DeleteRecordsRequestData> {
     Answer<List<Trimmed>> trimmed =
         System.nanoTime() > deadlineNanos
             ? Administration.timedOut()
-            : Administration.operable(call, name).then(_ -> trim(call, name, partition));
+            : Administration.permitted(call, name).then(_ -> trim(call, name, partition));
     return switch (trimmed) {
       case Answer.Ok<List<Trimmed>>(List<Trimmed> one) ->
           result.setLowWatermark(one.getFirst().startOffset());

@@ -20,7 +20,6 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
-import java.util.function.IntSupplier;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
@@ -46,8 +45,8 @@ public final class ClusterNetwork {
   private final ConcurrentMap<Integer, BrokerLink> brokers = new ConcurrentHashMap<>();
   private final VoteGuard votes = new VoteGuard();
 
-  /** Returns the broker that should lead all groups, or 0 if each may keep its leader. */
-  private volatile @Nullable IntSupplier leaderOfAll;
+  /** Whether leaders stay where they are elected. */
+  private volatile boolean keepsLeaders;
 
   /** Creates a network whose brokers never sleep. */
   public ClusterNetwork(UUID clusterId, List<GroupSpec> specs) {
@@ -105,19 +104,14 @@ public final class ClusterNetwork {
     return votes;
   }
 
-  /**
-   * Makes one broker lead all groups, in place of the broker that each prefers.
-   *
-   * @param broker returns the broker now; 0 if each group may keep its leader
-   */
-  public void leadAllBy(IntSupplier broker) {
-    leaderOfAll = broker;
+  /** Lets each group keep its leader, whichever broker it prefers. */
+  public void keepLeaders() {
+    keepsLeaders = true;
   }
 
   /** Returns the broker that should lead a group now; 0 if it may keep its leader. */
   public int preferredBroker(GroupSpec spec) {
-    IntSupplier ofAll = leaderOfAll;
-    return ofAll == null ? spec.preferredBrokerId() : ofAll.getAsInt();
+    return keepsLeaders ? 0 : spec.preferredBrokerId();
   }
 
   /** Returns the broker that leads a group, as far as the replicas here know. Never blocks. */

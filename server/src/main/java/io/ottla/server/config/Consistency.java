@@ -1,6 +1,7 @@
 package io.ottla.server.config;
 
 import io.ottla.broker.node.NodeConfig;
+import io.ottla.broker.node.Nodes;
 import io.ottla.broker.port.Advertised;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -94,15 +95,12 @@ final class Consistency {
     } catch (IllegalArgumentException | UnknownHostException e) {
       mistakes.add(configuration.mistake(Settings.PEER, e.getMessage()));
     }
-    if (!all.contains(own.get())) {
-      mistakes.add(configuration.mistake(Settings.JOIN, "must name this node, too: " + own.get()));
-    }
-    if (all.size() > Settings.MOST_NODES) {
+
+    if (all.size() > Nodes.MOST) {
       mistakes.add(
           configuration.mistake(
               Settings.JOIN,
-              "has %d nodes, and at most %d work together"
-                  .formatted(all.size(), Settings.MOST_NODES)));
+              "has %d nodes, and at most %d work together".formatted(all.size(), Nodes.MOST)));
     }
   }
 

@@ -130,9 +130,6 @@ public final class Settings {
           ValueType.listOf(ValueType.text()),
           "The hosts to which webhooks may send without TLS, or at a private address.");
 
-  /** The largest number of nodes that work together. */
-  public static final int MOST_NODES = 3;
-
   public static final Setting<String> PEER =
       without(
           "peer",
@@ -143,7 +140,21 @@ public final class Settings {
       without(
           "join",
           ValueType.withCommas(ValueType.text()),
-          "The peer addresses of all nodes, this one included; the same list on each node.");
+          "The peer addresses of the first nodes; the same list on each of them. A later node names"
+              + " any that run.");
+  public static final Setting<String> ZONE =
+      without(
+          "zone",
+          ValueType.text(),
+          "The name of this node's rack or zone. The replicas of a partition go to different"
+              + " zones.");
+  public static final Setting<Duration> NODE_LOST_AFTER =
+      with(
+          "node_lost_after",
+          ValueType.duration("10s", "87600h"),
+          "30m",
+          "The silence after which a node's brokers are made again on other nodes, if there are"
+              + " more than three.");
   public static final Setting<Path> PEER_TLS =
       without(
           "peer_tls",

@@ -80,7 +80,7 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [cluster_exists, log_directory_in_use, port_in_use]
         '422':
-          description: '`not_enough_nodes`: a deployment of several nodes has one broker on each'
+          description: '`not_enough_nodes`: on several nodes, brokers come in cells of three'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
@@ -2258,13 +2258,112 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Refused'}
 
+  /node/{id}:
+    parameters:
+      - name: id
+        in: path
+        required: true
+        description: The number of the node
+        schema: {type: integer, minimum: 1, maximum: 999999}
+        example: 2
+    delete:
+      operationId: removeNode
+      tags: [Operating]
+      summary: Remove a drained node
+      description: Its number is never used again.
+      responses:
+        '200':
+          description: The nodes that are left
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Nodes'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404':
+          description: '`node_not_found`'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [node_not_found]
+        '409':
+          description: '`node_in_use`: it still has brokers or a vote'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [node_in_use]
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /node/{id}/drain:
+    parameters:
+      - name: id
+        in: path
+        required: true
+        description: The number of the node
+        schema: {type: integer, minimum: 1, maximum: 999999}
+        example: 2
+    post:
+      operationId: drainNode
+      tags: [Operating]
+      summary: Move all brokers away from a node
+      description: If the node does not answer for ten seconds, its brokers are made again from their other replicas.
+      responses:
+        '200':
+          description: The brokers have begun to leave
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Nodes'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404':
+          description: '`node_not_found`'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [node_not_found]
+        '422':
+          description: '`not_enough_nodes`: fewer than three nodes would stay'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [not_enough_nodes]
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+    delete:
+      operationId: cancelDrain
+      tags: [Operating]
+      summary: Let a node have brokers again
+      description: Brokers come back as far as the balance needs it.
+      responses:
+        '200':
+          description: The node is not drained any more
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Nodes'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404':
+          description: '`node_not_found`'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [node_not_found]
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+
   /node/{id}/replace:
     parameters:
       - name: id
         in: path
         required: true
         description: The number of the lost node
-        schema: {type: integer, minimum: 1, maximum: 3}
+        schema: {type: integer, minimum: 1, maximum: 999999}
         example: 2
     post:
       operationId: replaceNode
@@ -2944,10 +3043,12 @@ components:
       properties:
         name: {$ref: '#/components/schemas/ClusterName'}
         num_brokers:
-          description: With three brokers or more, each partition has three replicas, and one broker may be lost
+          description: >-
+            With three brokers or more, each partition has three replicas, and one broker may be lost. One server has up to 9. On several
+            nodes, it is a multiple of three, and the most nodes that the cluster can use. More than three nodes default to two for each.
           type: integer
           minimum: 1
-          maximum: 9
+          maximum: 99
           default: 3
         partitions:
           description: The number of partitions of a topic that does not set it
@@ -3087,19 +3188,44 @@ components:
 
     Nodes:
       type: object
-      required: [nodes]
+      required: [nodes, moves]
       properties:
         nodes:
           type: array
           items:
             type: object
-            required: [id, url, state, leading, asked]
+            required: [id, url, state, leading, asked, voter, draining, zone, brokers]
             properties:
-              id: {description: The number of the node, and of its broker in each cluster, type: integer}
+              id: {description: The number of the node, type: integer}
               url: {description: Where clients reach the node; empty while it does not answer, type: string}
               state: {type: string, enum: [up, unreachable]}
               leading: {description: Whether this node leads the deployment, type: boolean}
               asked: {description: Whether this is the node that answers this request, type: boolean}
+              voter: {description: Whether it is one of the three nodes that agree on clusters and nodes, type: boolean}
+              draining: {type: boolean}
+              zone: {type: string}
+              brokers:
+                type: array
+                items:
+                  type: object
+                  required: [cluster, id, size_bytes, whole]
+                  properties:
+                    cluster: {type: string}
+                    id: {type: integer}
+                    size_bytes: {type: integer}
+                    whole: {description: Whether the broker runs and has everything, type: boolean}
+        moves:
+          type: array
+          items:
+            type: object
+            required: [cluster, broker, from, to, step, percent]
+            properties:
+              cluster: {type: string}
+              broker: {type: integer}
+              from: {type: integer}
+              to: {type: integer}
+              step: {description: The broker runs while it is copied; it stands still for the rest, type: string, enum: [copying, handing]}
+              percent: {type: integer}
 
     BrokerChange:
       type: object

@@ -14,6 +14,7 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,13 +24,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
@@ -42,6 +46,7 @@ import org.apache.kafka.common.requests.OffsetFetchRequest;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.apache.kafka.common.utils.Utils;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -144,6 +149,27 @@ class KafkaNodesIT {
   }
 
   @Test
+  void recordsAreDeletedAtEachLeaderAlsoIfItIsNotTheController() throws Exception {
+    try (Api api = api(1);
+        Admin admin = Admin.create(Map.of("bootstrap.servers", addresses()))) {
+      api.post("/topic", Api.object().put("name", TOPIC).put("partitions", NODES)).expect(201);
+      for (int number = 0; number < NODES; number++) {
+        var event = Api.object().put("topic", TOPIC).put("partition", number).put("value", 1);
+        api.post("/events", event).expect(201);
+        var partition = new TopicPartition(TOPIC, number);
+
+        var deleted =
+            admin
+                .deleteRecords(Map.of(partition, RecordsToDelete.beforeOffset(1)))
+                .lowWatermarks()
+                .get(partition);
+
+        assertThat(deleted.get(1, TimeUnit.MINUTES).lowWatermark()).isEqualTo(1);
+      }
+    }
+  }
+
+  @Test
   void aTopicIsCreatedAtItsFirstUseWhicheverNodeIsAsked() throws Exception {
     for (String address : addresses()) {
       Map<String, Object> settings = Map.of("bootstrap.servers", address);
@@ -166,13 +192,15 @@ class KafkaNodesIT {
     try (Api api = api(1)) {
       api.post("/topic", Api.object().put("name", TOPIC).put("partitions", 1)).expect(201);
     }
-    int leading = leading();
     List<AbstractRequest> reads =
         List.of(
             OffsetFetchRequest.Builder.forTopicNames(
                     new OffsetFetchRequestData()
                         .setGroups(
-                            List.of(new OffsetFetchRequestGroup().setGroupId("g").setTopics(null))),
+                            List.of(
+                                new OffsetFetchRequestGroup()
+                                    .setGroupId(groupOfFirstDataGroup())
+                                    .setTopics(null))),
                     false)
                 .build((short) 8),
             ListOffsetsRequest.Builder.forConsumer(false, IsolationLevel.READ_UNCOMMITTED)
@@ -182,6 +210,7 @@ class KafkaNodesIT {
                             .setName(TOPIC)
                             .setPartitions(List.of(new ListOffsetsPartition().setTimestamp(-1)))))
                 .build((short) 5));
+    int leading = 1; // the first partition of a cluster is in the group that prefers broker 1
     String address = addresses.get(leading - 1);
     for (AbstractRequest read : reads) {
       Awaitility.await().atMost(LONG).until(() -> isAnswered(address, read));
@@ -192,6 +221,15 @@ class KafkaNodesIT {
     }
 
     assertThat(reads.parallelStream().filter(read -> isAnswered(address, read))).isEmpty();
+  }
+
+  private static String groupOfFirstDataGroup() {
+    return Stream.iterate("g", name -> name + "g")
+        .filter(
+            name ->
+                Utils.toPositive(Utils.murmur2(name.getBytes(StandardCharsets.UTF_8))) % NODES == 0)
+        .findFirst()
+        .orElseThrow();
   }
 
   /** Returns whether the broker answers without any error. */

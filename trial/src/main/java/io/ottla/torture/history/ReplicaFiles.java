@@ -31,7 +31,8 @@ public record ReplicaFiles(Path clusterDirectory, int brokers, Map<String, Integ
     List<String> found = new ArrayList<>();
     for (String partition : partitions()) {
       List<Path> directories = new ArrayList<>();
-      for (int broker = 1; broker <= brokers; broker++) {
+      int first = firstOfCell(partition);
+      for (int broker = first; broker <= Math.min(brokers, first + 2); broker++) {
         Path topicsOfBroker = topicsOf(broker);
         Optional<Path> directory = directory(topicsOfBroker, partition);
         directory.ifPresentOrElse(
@@ -56,6 +57,16 @@ public record ReplicaFiles(Path clusterDirectory, int brokers, Map<String, Integ
       }
     }
     return partitions;
+  }
+
+  /** Returns the first of the three brokers that should have a partition. */
+  private int firstOfCell(String partition) throws IOException {
+    for (int broker = 1; broker <= brokers; broker++) {
+      if (directory(topicsOf(broker), partition).isPresent()) {
+        return (broker - 1) / 3 * 3 + 1;
+      }
+    }
+    return 1;
   }
 
   private Path topicsOf(int broker) {

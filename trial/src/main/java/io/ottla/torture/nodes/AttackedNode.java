@@ -73,8 +73,8 @@ public final class AttackedNode {
   }
 
   /** The directory of the node's broker of a cluster. */
-  public Path broker(String cluster) {
-    return data().resolve(cluster).resolve("broker-" + id);
+  public Path broker(String cluster, int broker) {
+    return data().resolve(cluster).resolve("broker-" + broker);
   }
 
   public URI url() {

@@ -8,8 +8,11 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
+import tools.jackson.databind.JsonNode;
 
 /** What can happen to the nodes of a deployment, each time by chance. One owner, the attacker. */
 public final class NodeFaults {
@@ -23,6 +26,7 @@ public final class NodeFaults {
   private final List<AttackedNode> nodes;
   private final Map<String, Integer> done = new TreeMap<>();
   private long droppedPackets;
+  private final Set<Integer> drained = new TreeSet<>();
 
   public NodeFaults(Run run, MachineNetwork network, List<AttackedNode> nodes) {
     this.run = run;
@@ -52,6 +56,24 @@ public final class NodeFaults {
         };
     droppedPackets += network.heal();
     return isLost;
+  }
+
+  /**
+   * Drains another node than before, so that brokers and votes are moving when the next fault
+   * comes.
+   */
+  public void drainAnother(AttackedNode asked) throws IOException, InterruptedException {
+    count("a node drained");
+    try (Api api = new Api(asked.url(), Duration.ofSeconds(30))) {
+      for (int node : List.copyOf(drained)) {
+        if (api.delete("/node/" + node + "/drain").status() == 200) {
+          drained.remove(node);
+        }
+      }
+      int next = 1 + run.random().nextInt(nodes.size());
+      drained.add(next);
+      var _ = api.post("/node/" + next + "/drain", Api.object());
+    }
   }
 
   private void count(String fault) {
@@ -152,9 +174,35 @@ public final class NodeFaults {
     return false;
   }
 
+  /**
+   * Waits until nothing has moved for two seconds, and returns the nodes. A disk that is lost
+   * beside a rebuild would be a second one.
+   */
+  public static JsonNode awaitRest(AttackedNode asked) throws IOException, InterruptedException {
+    long deadline = System.nanoTime() + REPLACE_WITHIN.multipliedBy(3).toNanos();
+    try (Api api = new Api(asked.url(), Duration.ofSeconds(20))) {
+      int calm = 0;
+      while (true) {
+        JsonNode all = api.get("/node").expect(200);
+        calm =
+            all.required("moves").isEmpty() && !all.findValuesAsString("whole").contains("false")
+                ? calm + 1
+                : 0;
+        if (calm > 10) {
+          return all.required("nodes");
+        }
+        if (System.nanoTime() - deadline > 0) {
+          throw new IOException("brokers do not come to rest: " + all);
+        }
+        LockSupport.parkNanos(POLL_NANOS);
+      }
+    }
+  }
+
   private boolean loseDisk(AttackedNode victim, AttackedNode asked)
       throws IOException, InterruptedException {
     count("a disk lost, and its node replaced");
+    awaitRest(asked);
     victim.kill();
     victim.wipe();
     victim.launch();

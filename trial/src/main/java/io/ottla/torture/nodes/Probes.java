@@ -14,6 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -36,6 +37,7 @@ public final class Probes implements AutoCloseable {
   private static final int MOST_OPEN = 30;
 
   private final Findings findings;
+  private final Duration pause;
   private final List<Api> apis = new ArrayList<>();
   private final ConcurrentLinkedQueue<Ack> acks = new ConcurrentLinkedQueue<>();
 
@@ -44,11 +46,13 @@ public final class Probes implements AutoCloseable {
 
   private volatile boolean ended;
 
-  private record Ack(int node, long sentNanos, long ackedNanos) {}
+  private record Ack(int node, int partition, long sentNanos, long ackedNanos) {}
 
   /** Begins to publish through these nodes, the first of which has the number 1. */
   public Probes(List<URI> nodes, Findings findings) {
-    this.findings = findings;
+    this.findings =
+        findings; // More nodes have more partitions, and all of them share this machine.
+    this.pause = PAUSE.multipliedBy((long) nodes.size() * nodes.size()).dividedBy(9);
     for (URI url : nodes) {
       Api api = new Api(url, LIMIT);
       apis.add(api);
@@ -63,7 +67,7 @@ public final class Probes implements AutoCloseable {
     while (!ended) {
       begin(publishing, () -> publish(node, api));
       begin(reading, () -> read(node, api));
-      LockSupport.parkNanos(PAUSE.toNanos());
+      LockSupport.parkNanos(pause.toNanos());
     }
   }
 
@@ -102,7 +106,7 @@ public final class Probes implements AutoCloseable {
       JsonNode answer = reply.body();
       acked.merge(
           answer.required("partition").asInt(), answer.required("offset").asLong(), Math::max);
-      acks.add(new Ack(node, sentNanos, System.nanoTime()));
+      acks.add(new Ack(node, answer.required("partition").asInt(), sentNanos, System.nanoTime()));
     }
   }
 
@@ -128,14 +132,18 @@ public final class Probes implements AutoCloseable {
   }
 
   /**
-   * Returns the time from a fault to the first ack of an event that was sent after it through
-   * another node. Empty if there is none yet.
+   * Returns the time from a fault until each partition has acked a later event at another node;
+   * empty until then.
    */
   public OptionalLong nextAckNanos(long faultNanos, int faultyNode) {
-    return acks.stream()
-        .filter(ack -> ack.node() != faultyNode && ack.sentNanos() - faultNanos > 0)
-        .mapToLong(ack -> ack.ackedNanos() - faultNanos)
-        .min();
+    Map<Integer, Long> first =
+        acks.stream()
+            .filter(ack -> ack.node() != faultyNode && ack.sentNanos() - faultNanos > 0)
+            .collect(
+                Collectors.toMap(Ack::partition, ack -> ack.ackedNanos() - faultNanos, Math::min));
+    return first.keySet().containsAll(acked.keySet())
+        ? first.values().stream().mapToLong(Long::longValue).max()
+        : OptionalLong.empty();
   }
 
   /** Forgets all acks so far. */

@@ -45,7 +45,7 @@ class ReplicaFilesTest {
     Files.createDirectories(cluster.resolve("broker-3/topics"));
 
     assertThat(differences(3)).singleElement().asString().contains("broker-3", "orders-0");
-    assertThat(differences(4)).hasSize(2);
+    assertThat(differences(6)).as("another cell need not have it").hasSize(1);
   }
 
   @Test

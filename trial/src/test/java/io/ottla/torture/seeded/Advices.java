@@ -7,6 +7,7 @@ import io.ottla.groups.state.GroupTable;
 import io.ottla.log.batch.Header;
 import io.ottla.log.batch.StoredRecord;
 import io.ottla.log.segment.ReadResult;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -171,11 +172,11 @@ final class Advices {
   }
 
   static final class NeverSent {
-    @Advice.OnMethodEnter
-    static void enter(@Advice.Argument(value = 1, readOnly = false) boolean sent) {
-      if (sent) {
+    @Advice.OnMethodExit
+    static void exit(@Advice.Return(readOnly = false) RoundOutcome outcome) {
+      if (outcome instanceof RoundOutcome.Unknown) {
         Mutations.fired();
-        sent = false;
+        outcome = new RoundOutcome.NotAppended("never sent");
       }
     }
   }

@@ -115,7 +115,7 @@ public final class BugAgent {
               named("stillLeads").or(named("proveLeaders")),
               Advices.Yes.class);
       case LOST_ANSWER_TOLD_AS_NOT_APPENDED ->
-          put(in, relay, named("unanswered"), Advices.NeverSent.class);
+          put(in, "io.ottla.broker.distant.LeaderLine", named("submit"), Advices.NeverSent.class);
       case PUBLISH_PASSED_ON_TWICE -> put(in, relay, named("isRead"), Advices.Yes.class);
       default -> installForDuties(bug, in);
     }

@@ -1,18 +1,13 @@
-package io.ottla.broker.growth;
+package io.ottla.broker.move;
 
 import io.ottla.broker.identity.ClusterFiles;
 import io.ottla.broker.identity.DeploymentFiles;
 import io.ottla.disk.Disk;
-import io.ottla.disk.DiskFile;
-import io.ottla.replication.group.FileCopy;
 import java.io.IOException;
-import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
@@ -89,25 +84,19 @@ public final class Arrival {
       disk.forceDirectory(first);
     }
     List<OfferedFile> files = offer.files(wanted.node());
-    Set<Path> names = new HashSet<>();
-    files.forEach(file -> names.add(arriving.resolve(file.path())));
     requireRoom(files);
-    disk.createDirectories(arriving);
-    removeOthers(arriving, names);
-    long totalBytes = files.stream().mapToLong(file -> Math.max(0, file.sizeBytes())).sum();
-    long doneBytes = 0;
-    for (int i = 0; i < files.size(); i++) {
-      OfferedFile file = files.get(i);
-      Path target = arriving.resolve(file.path());
-      if (file.isDirectory()) {
-        disk.createDirectories(target);
-      } else {
-        copyFile(offer, wanted.node(), i, file, target, stopping);
-        doneBytes += file.sizeBytes();
-      }
-      percent.accept((int) (doneBytes * 99 / Math.max(1, totalBytes)));
-    }
-    forceDirectories(arriving);
+    long fetchedBytes =
+        new DirectoryCopy(disk, arriving)
+            .pass(
+                offer,
+                wanted.node(),
+                true,
+                (doneBytes, totalBytes, _) -> {
+                  if (stopping.getAsBoolean()) {
+                    throw new IOException("the node is stopping");
+                  }
+                  percent.accept((int) (doneBytes * 99 / totalBytes));
+                });
     disk.rename(arriving, first.resolve(wanted.directory()));
     disk.forceDirectory(first);
     LOG.info(
@@ -115,66 +104,7 @@ public final class Arrival {
         wanted.deployment(),
         wanted.node(),
         files.size(),
-        totalBytes);
-  }
-
-  private void removeOthers(Path directory, Set<Path> names) throws IOException {
-    for (Path child : disk.list(directory)) {
-      if (!names.contains(child) && names.stream().noneMatch(name -> name.startsWith(child))) {
-        disk.deleteTree(child);
-      } else if (isDirectory(child)) {
-        removeOthers(child, names);
-      }
-    }
-  }
-
-  private boolean isDirectory(Path path) throws IOException {
-    try {
-      var _ = disk.list(path);
-      return true;
-    } catch (NotDirectoryException e) {
-      return false;
-    }
-  }
-
-  private void copyFile(
-      BrokerOffer offer,
-      int node,
-      int number,
-      OfferedFile file,
-      Path target,
-      BooleanSupplier stopping)
-      throws IOException {
-    long sizeBytes = file.sizeBytes();
-    int checksum = offer.checksum(node, number);
-    if (disk.exists(target)) {
-      if (disk.sizeBytes(target) == sizeBytes
-          && FileChecksum.of(disk, target, sizeBytes) == checksum) {
-        try (DiskFile whole = disk.open(target, Disk.OpenMode.READ_WRITE)) {
-          whole.force(); // the process that wrote it may have been killed before
-        }
-        return;
-      }
-      disk.delete(target);
-    }
-    FileCopy.copy(
-        disk,
-        (chunk, position) -> offer.read(node, number, chunk, position),
-        sizeBytes,
-        target,
-        stopping);
-    if (FileChecksum.of(disk, target, sizeBytes) != checksum) {
-      throw new IOException("a file has arrived damaged: " + file.path());
-    }
-  }
-
-  private void forceDirectories(Path directory) throws IOException {
-    for (Path child : disk.list(directory)) {
-      if (isDirectory(child)) {
-        forceDirectories(child);
-      }
-    }
-    disk.forceDirectory(directory);
+        fetchedBytes);
   }
 
   /** Makes sure that nothing is in the places of the clusters. */

@@ -1,4 +1,4 @@
-package io.ottla.broker.growth;
+package io.ottla.broker.move;
 
 import io.ottla.broker.identity.ClusterFile;
 import io.ottla.broker.identity.ClusterFiles;
@@ -7,11 +7,9 @@ import io.ottla.broker.identity.DeploymentFiles;
 import io.ottla.broker.identity.WholeCluster;
 import io.ottla.broker.layout.ClusterLayout;
 import io.ottla.disk.Disk;
-import io.ottla.disk.DiskFile;
 import io.ottla.metadata.ClusterIdentity;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,10 +31,7 @@ public final class SingleServer implements BrokerOffer {
   private final Path agreement;
   private final int nextClusterNumber;
   private final List<WholeCluster> clusters;
-  private final Map<Integer, List<OfferedPath>> sources = new ConcurrentHashMap<>();
-
-  /** A file or directory here, and what the other node gets. */
-  private record OfferedPath(Path path, OfferedFile file) {}
+  private final Map<Integer, OfferedFiles> sources = new ConcurrentHashMap<>();
 
   private SingleServer(
       Disk disk, Path agreement, int nextClusterNumber, List<WholeCluster> clusters) {
@@ -87,6 +82,11 @@ public final class SingleServer implements BrokerOffer {
   private static void requireOneBrokerForEach(int nodes, ClusterIdentity cluster)
       throws IOException {
     int brokers = cluster.brokers().size();
+    if (nodes > ClusterLayout.CELL_BROKERS) {
+      throw refused(
+          "a server with clusters first becomes one of three nodes",
+          "name three in --join, and add the others afterwards");
+    }
     if (brokers != nodes) {
       throw refused(
           "cluster %s has %d brokers, and each of %d nodes must get one"
@@ -117,11 +117,11 @@ public final class SingleServer implements BrokerOffer {
 
   @Override
   public List<OfferedFile> files(int node) throws IOException {
-    return sources(node).stream().map(OfferedPath::file).toList();
+    return sources(node).files();
   }
 
-  private List<OfferedPath> sources(int node) throws IOException {
-    List<OfferedPath> known = sources.get(node);
+  private OfferedFiles sources(int node) throws IOException {
+    OfferedFiles known = sources.get(node);
     if (known == null) {
       known = list(node);
       sources.put(node, known);
@@ -129,70 +129,28 @@ public final class SingleServer implements BrokerOffer {
     return known;
   }
 
-  private List<OfferedPath> list(int node) throws IOException {
-    List<OfferedPath> all = new ArrayList<>();
-    all.add(
-        new OfferedPath(
-            agreement, new OfferedFile(agreement.getFileName(), disk.sizeBytes(agreement))));
+  private OfferedFiles list(int node) throws IOException {
+    OfferedFiles all = new OfferedFiles(disk);
+    all.addTree(agreement, agreement.getFileName());
     for (WholeCluster cluster : clusters) {
       Path place = Path.of(cluster.identity().logDirectory());
-      all.add(new OfferedPath(cluster.directory(), directory(place)));
+      all.addDirectory(cluster.directory(), place);
       for (Path child : disk.list(cluster.directory())) {
-        if (!isDirectory(child)) {
-          addTree(child, place.resolve(child.getFileName().toString()), all);
+        if (!OfferedFiles.isDirectory(disk, child)) {
+          all.addTree(child, place.resolve(child.getFileName().toString()));
         }
       }
       if (node < 1 || node > cluster.brokers().size()) {
         throw new IOException("there is no node " + node);
       }
       Path broker = cluster.brokers().get(node - 1);
-      addTree(broker, place.resolve(broker.getFileName().toString()), all);
+      all.addTree(broker, place.resolve(broker.getFileName().toString()));
     }
-    return List.copyOf(all);
-  }
-
-  private static OfferedFile directory(Path path) {
-    return new OfferedFile(path, OfferedFile.DIRECTORY);
-  }
-
-  private void addTree(Path path, Path place, List<OfferedPath> all) throws IOException {
-    if (!isDirectory(path)) {
-      all.add(new OfferedPath(path, new OfferedFile(place, disk.sizeBytes(path))));
-      return;
-    }
-    all.add(new OfferedPath(path, directory(place)));
-    for (Path child : disk.list(path)) {
-      addTree(child, place.resolve(child.getFileName().toString()), all);
-    }
-  }
-
-  private boolean isDirectory(Path path) throws IOException {
-    try {
-      var _ = disk.list(path);
-      return true;
-    } catch (NotDirectoryException e) {
-      return false;
-    }
-  }
-
-  private OfferedPath source(int node, int file) throws IOException {
-    List<OfferedPath> all = sources(node);
-    if (file < 0 || file >= all.size() || all.get(file).file().isDirectory()) {
-      throw new IOException("there is no file " + file);
-    }
-    return all.get(file);
+    return all;
   }
 
   @Override
   public int read(int node, int file, ByteBuffer target, long positionBytes) throws IOException {
-    try (DiskFile open = disk.open(source(node, file).path(), Disk.OpenMode.READ)) {
-      return open.read(target, positionBytes);
-    }
-  }
-
-  @Override
-  public int checksum(int node, int file) throws IOException {
-    OfferedPath source = source(node, file);
-    return FileChecksum.of(disk, source.path(), source.file().sizeBytes());
+    return sources(node).read(file, target, positionBytes);
   }
 }

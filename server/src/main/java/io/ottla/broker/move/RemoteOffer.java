@@ -1,4 +1,4 @@
-package io.ottla.broker.growth;
+package io.ottla.broker.move;
 
 import io.ottla.peer.Frame;
 import io.ottla.peer.PeerConnection;
@@ -12,9 +12,6 @@ import java.util.List;
 public final class RemoteOffer implements BrokerOffer {
   private static final Duration READ_LIMIT = Duration.ofSeconds(30);
 
-  /** The time for reading a whole file, which may be long, from a slow disk. */
-  private static final Duration CHECKSUM_LIMIT = Duration.ofMinutes(10);
-
   private final PeerConnection connection;
 
   /** Creates the offer at the other end of this connection, which is closed with it. */
@@ -23,11 +20,11 @@ public final class RemoteOffer implements BrokerOffer {
   }
 
   @Override
-  public List<OfferedFile> files(int node) throws IOException {
+  public List<OfferedFile> files(int list) throws IOException {
     ByteArrayOutputStream all = new ByteArrayOutputStream();
     while (true) {
       Frame request = Frame.allocate(OfferService.FILES, 2 * Integer.BYTES);
-      request.body().putInt(node).putInt(all.size());
+      request.body().putInt(list).putInt(all.size());
       ByteBuffer piece = connection.call(request, READ_LIMIT).body();
       if (!piece.hasRemaining()) {
         return OfferedFile.parse(all.toByteArray());
@@ -39,9 +36,9 @@ public final class RemoteOffer implements BrokerOffer {
   }
 
   @Override
-  public int read(int node, int file, ByteBuffer target, long positionBytes) throws IOException {
+  public int read(int list, int file, ByteBuffer target, long positionBytes) throws IOException {
     Frame request = Frame.allocate(OfferService.READ, 3 * Integer.BYTES + Long.BYTES);
-    request.body().putInt(node).putInt(file).putLong(positionBytes).putInt(target.remaining());
+    request.body().putInt(list).putInt(file).putLong(positionBytes).putInt(target.remaining());
     ByteBuffer answer = connection.call(request, READ_LIMIT).body();
     int count = answer.remaining();
     if (count > target.remaining()) {
@@ -52,10 +49,10 @@ public final class RemoteOffer implements BrokerOffer {
   }
 
   @Override
-  public int checksum(int node, int file) throws IOException {
-    Frame request = Frame.allocate(OfferService.CHECKSUM, 2 * Integer.BYTES);
-    request.body().putInt(node).putInt(file);
-    return connection.call(request, CHECKSUM_LIMIT).body().getInt();
+  public int checksum(int list, int file, long positionBytes, int lengthBytes) throws IOException {
+    Frame request = Frame.allocate(OfferService.CHECKSUM, 3 * Integer.BYTES + Long.BYTES);
+    request.body().putInt(list).putInt(file).putLong(positionBytes).putInt(lengthBytes);
+    return connection.call(request, READ_LIMIT).body().getInt();
   }
 
   @Override

@@ -1,4 +1,4 @@
-package io.ottla.broker.growth;
+package io.ottla.broker.move;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -11,19 +11,20 @@ import java.util.List;
  *
  * @param path relative to the data directory, below it
  * @param sizeBytes the size of the file; {@link #DIRECTORY} for a directory
+ * @param stamp a number that changes with the file; 0 if nothing is known
  */
-record OfferedFile(Path path, long sizeBytes) {
+record OfferedFile(Path path, long sizeBytes, long stamp) {
   static final long DIRECTORY = -1;
 
   boolean isDirectory() {
     return sizeBytes == DIRECTORY;
   }
 
-  /** Returns the list as a text: in each line a size, a space and a path. */
+  /** Returns the list as a text: in each line a size, a stamp and a path. */
   static byte[] toBytes(List<OfferedFile> files) {
     StringBuilder text = new StringBuilder();
     for (OfferedFile file : files) {
-      text.append(file.sizeBytes()).append(' ');
+      text.append(file.sizeBytes()).append(' ').append(file.stamp()).append(' ');
       text.append(file.path().toString().replace('\\', '/')).append('\n');
     }
     return text.toString().getBytes(StandardCharsets.UTF_8);
@@ -37,14 +38,14 @@ record OfferedFile(Path path, long sizeBytes) {
   static List<OfferedFile> parse(byte[] bytes) throws IOException {
     List<OfferedFile> files = new ArrayList<>();
     for (String line : new String(bytes, StandardCharsets.UTF_8).lines().toList()) {
-      int space = line.indexOf(' ');
+      String[] parts = line.split(" ", 3);
       try {
-        Path path = Path.of(line.substring(space + 1));
+        Path path = Path.of(parts[2]);
         if (path.isAbsolute() || !path.equals(path.normalize()) || path.startsWith("..")) {
           throw new IOException("a file of another node leads out of the data directory: " + path);
         }
-        files.add(new OfferedFile(path, Long.parseLong(line.substring(0, space))));
-      } catch (IllegalArgumentException | StringIndexOutOfBoundsException e) {
+        files.add(new OfferedFile(path, Long.parseLong(parts[0]), Long.parseLong(parts[1])));
+      } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
         throw new IOException("not a list of files: " + line, e);
       }
     }

@@ -1,0 +1,165 @@
+package io.ottla.broker.distant;
+
+import io.ottla.broker.node.BrokersWord;
+import io.ottla.broker.node.BrokersWord.ClusterWord;
+import io.ottla.broker.node.Nodes;
+import io.ottla.broker.serve.ServingCluster;
+import io.ottla.broker.store.PartitionReader;
+import io.ottla.loop.Loop;
+import io.ottla.loop.SharedProof;
+import io.ottla.metadata.ClusterView;
+import io.ottla.replication.group.Entry;
+import io.ottla.replication.network.ClusterNetwork;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The leaders of all groups of a cluster on several nodes, and the proofs of its view. Thread-safe.
+ */
+public final class ClusterLeaders implements AutoCloseable {
+  private final ServingCluster cluster;
+  private final Nodes nodes;
+  private final List<SpreadGroup> groups;
+  private final List<DistantGroup> dataGroups;
+  private final MetadataFeed feed;
+  private final SharedProof proof = new SharedProof(this::prove);
+  private final List<Runnable> endings = new CopyOnWriteArrayList<>();
+  private final Runnable onCurrent;
+
+  /**
+   * The terms of the groups that were led here before the last proof of the view; null before the
+   * first one.
+   */
+  private volatile @Nullable Map<Integer, Long> provenTerms;
+
+  private volatile boolean closed;
+
+  /**
+   * Creates the leaders, and uses nothing of the cluster before {@link #start}.
+   *
+   * @param publish takes a view that came from another node
+   * @param followers returns the replica of a data group on this node
+   * @param onCurrent called when the view has become current
+   */
+  public ClusterLeaders(
+      ServingCluster cluster,
+      ClusterNetwork network,
+      Nodes nodes,
+      Consumer<ClusterView> publish,
+      IntFunction<Optional<PartitionReader>> followers,
+      Runnable onCurrent) {
+    this.cluster = cluster;
+    this.nodes = nodes;
+    this.onCurrent = onCurrent;
+    this.groups =
+        network.groups().stream()
+            .map(
+                spec ->
+                    new SpreadGroup(network.ledGroup(spec.number()), nodes, "leader/" + spec.id()))
+            .toList();
+    this.dataGroups =
+        groups.stream()
+            .skip(1)
+            .map(group -> new DistantGroup(group, cluster, () -> followers.apply(group.number())))
+            .toList();
+    this.feed = new MetadataFeed(groups.getFirst(), cluster::view, publish);
+  }
+
+  public void start() {
+    endings.add(groups.getFirst().serve(feed));
+    dataGroups.forEach(group -> endings.add(group.serve()));
+    hear(nodes.brokersWords());
+    Loop.on(
+            Thread.ofVirtual(),
+            "metadata-feed-" + cluster.name(),
+            () -> {
+              feed.follow();
+              changed();
+              return !closed;
+            })
+        .start();
+  }
+
+  /** Returns a group by its number; 0 has the metadata. */
+  public SpreadGroup group(int number) {
+    return groups.get(number);
+  }
+
+  public DistantGroup dataGroup(int number) {
+    return dataGroups.get(number - 1);
+  }
+
+  /** Takes what the nodes say. Never blocks. */
+  public void hear(Map<Integer, BrokersWord> words) {
+    Map<Integer, ClusterWord> others = new HashMap<>();
+    words.forEach(
+        (node, word) ->
+            word.cluster(cluster.id())
+                .filter(_ -> node != nodes.id() && !closed)
+                .ifPresent(one -> others.put(node, one)));
+    groups.forEach(group -> group.hear(others));
+  }
+
+  /** Called by a replica of the metadata, before it publishes the view after an entry. */
+  public void applies(ClusterView before, Entry entry) {
+    feed.applies(before, entry);
+  }
+
+  /** Called after each change of the view or of a leader. Never blocks. */
+  public void changed() {
+    feed.wake();
+    if (!closed && !viewIsCurrent()) {
+      Thread.startVirtualThread(this::provesView);
+    }
+  }
+
+  /** Returns whether the view was proven since this process began. */
+  public boolean hasProvenView() {
+    return provenTerms != null;
+  }
+
+  /**
+   * Returns whether the view was proven since each leader here took over. It is then no older than
+   * any that a former leader has acted on.
+   */
+  public boolean viewIsCurrent() {
+    Map<Integer, Long> proven = provenTerms;
+    return proven != null && proven.entrySet().containsAll(termsHere().entrySet());
+  }
+
+  private Map<Integer, Long> termsHere() {
+    Map<Integer, Long> terms = new HashMap<>();
+    groups.forEach(
+        group -> group.ledHere().ifPresent(here -> terms.put(group.number(), here.term())));
+    return terms;
+  }
+
+  /**
+   * Waits until the view has all that was confirmed before this call. False if that takes seconds.
+   */
+  public boolean provesView() {
+    return proof.await(System.nanoTime());
+  }
+
+  private boolean prove() {
+    Map<Integer, Long> terms = termsHere();
+    boolean isProven = feed.prove();
+    if (isProven && !terms.equals(provenTerms)) {
+      provenTerms = terms;
+      onCurrent.run();
+    }
+    return isProven;
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    endings.forEach(Runnable::run);
+  }
+}

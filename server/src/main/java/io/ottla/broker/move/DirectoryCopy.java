@@ -1,0 +1,154 @@
+package io.ottla.broker.move;
+
+import io.ottla.disk.Disk;
+import io.ottla.disk.DiskFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.zip.CRC32C;
+
+/**
+ * Makes a directory equal to a list of offered files. It fetches only the pieces that differ, so a
+ * later pass is short, and one after a crash goes on. One owner at a time.
+ */
+final class DirectoryCopy {
+  private final Disk disk;
+  private final Path directory;
+
+  /** The files that earlier passes have copied and forced. */
+  private final Set<OfferedFile> copied = new HashSet<>();
+
+  /** Told of each piece. It may wait, and ends the copy by an exception. */
+  interface CopyProgress {
+    void at(long doneBytes, long totalBytes, int fetchedBytes) throws IOException;
+  }
+
+  DirectoryCopy(Disk disk, Path directory) {
+    this.disk = disk;
+    this.directory = directory;
+  }
+
+  /**
+   * Makes one pass. All that it has written is durable when it returns.
+   *
+   * @param isFinal whether the offered files stand still. Otherwise a file that changes is left for
+   *     the next pass
+   * @return the number of bytes that it fetched
+   */
+  long pass(BrokerOffer offer, int list, boolean isFinal, CopyProgress progress)
+      throws IOException {
+    List<OfferedFile> files = offer.files(list);
+    Map<Path, Boolean> areDirectories = new HashMap<>();
+    for (OfferedFile file : files) {
+      areDirectories.put(directory.resolve(file.path()), file.isDirectory());
+      for (Path above = file.path().getParent(); above != null; above = above.getParent()) {
+        areDirectories.put(directory.resolve(above), true);
+      }
+    }
+    disk.createDirectories(directory);
+    copied.retainAll(new HashSet<>(files));
+    removeOthers(directory, areDirectories);
+    CopyPass pass =
+        new CopyPass(
+            offer,
+            list,
+            progress,
+            files.stream().mapToLong(file -> Math.max(0, file.sizeBytes())).sum());
+    for (int number = 0; number < files.size(); number++) {
+      OfferedFile file = files.get(number);
+      if (file.isDirectory()) {
+        disk.createDirectories(directory.resolve(file.path()));
+      } else if (file.stamp() != 0 && copied.contains(file)) {
+        pass.doneBytes += file.sizeBytes();
+      } else if (pass.copy(number, file)) {
+        copied.add(file);
+      } else if (isFinal) {
+        throw new IOException("a file has arrived damaged: " + file.path());
+      }
+    }
+    forceDirectories(directory);
+    return pass.fetchedBytes;
+  }
+
+  private final class CopyPass {
+    private final BrokerOffer offer;
+    private final int list;
+    private final CopyProgress progress;
+    private final long totalBytes;
+    private final ByteBuffer piece = ByteBuffer.allocate(BrokerOffer.PIECE_BYTES);
+    private long doneBytes;
+    private long fetchedBytes;
+
+    CopyPass(BrokerOffer offer, int list, CopyProgress progress, long totalBytes) {
+      this.offer = offer;
+      this.list = list;
+      this.progress = progress;
+      this.totalBytes = totalBytes;
+    }
+
+    /** Returns whether each piece has the checksum that the other node has named. */
+    boolean copy(int number, OfferedFile file) throws IOException {
+      Path target = directory.resolve(file.path());
+      boolean isEqual = true;
+      try (DiskFile own =
+          disk.open(
+              target, disk.exists(target) ? Disk.OpenMode.READ_WRITE : Disk.OpenMode.CREATE)) {
+        if (own.sizeBytes() > file.sizeBytes()) {
+          own.truncate(file.sizeBytes());
+        }
+        for (long at = 0; at < file.sizeBytes() && isEqual; at += piece.capacity()) {
+          int length = (int) Math.min(piece.capacity(), file.sizeBytes() - at);
+          int wanted = offer.checksum(list, number, at, length);
+          int fetched = 0;
+          if (!has(own, at, length, wanted)) {
+            fetched = offer.read(list, number, piece.clear().limit(length), at);
+            own.write(piece.flip(), at);
+            isEqual = has(own, at, length, wanted);
+          }
+          doneBytes += length;
+          fetchedBytes += fetched;
+          progress.at(doneBytes, totalBytes, fetched);
+        }
+        own.force();
+      }
+      return isEqual;
+    }
+
+    private boolean has(DiskFile own, long at, int length, int wanted) throws IOException {
+      return own.read(piece.clear().limit(length), at) == length
+          && checksum(piece.flip()) == wanted;
+    }
+  }
+
+  static int checksum(ByteBuffer bytes) {
+    CRC32C checksum = new CRC32C();
+    checksum.update(bytes);
+    return (int) checksum.getValue();
+  }
+
+  private void removeOthers(Path below, Map<Path, Boolean> areDirectories) throws IOException {
+    for (Path child : disk.list(below)) {
+      boolean isDirectory = OfferedFiles.isDirectory(disk, child);
+      if (!Objects.equals(areDirectories.get(child), isDirectory)) {
+        disk.deleteTree(child);
+      } else if (isDirectory) {
+        removeOthers(child, areDirectories);
+      }
+    }
+  }
+
+  private void forceDirectories(Path below) throws IOException {
+    for (Path child : disk.list(below)) {
+      if (OfferedFiles.isDirectory(disk, child)) {
+        forceDirectories(child);
+      }
+    }
+    disk.forceDirectory(below);
+  }
+}

@@ -1,0 +1,43 @@
+package io.ottla.broker.move;
+
+import io.ottla.broker.place.HomeNode;
+import io.ottla.broker.place.Move;
+import io.ottla.broker.place.Topology;
+import io.ottla.broker.place.TopologyChange;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** What moves need of the node on which they run, for one cluster. Thread-safe. */
+public interface MoveHost {
+  /** The topology after the entry of this index. It is durable on this node. */
+  record AgreedHomes(long index, Topology topology) {}
+
+  /** The number of this node. */
+  int node();
+
+  /** Returns the newest topology; empty while it does not know the cluster. */
+  Optional<AgreedHomes> agreed();
+
+  /** Has the nodes agree on a change. After an exception, it may or may not be made. */
+  void submit(TopologyChange change) throws IOException, InterruptedException;
+
+  /** Stops all brokers here but these, and returns when their files stand still. */
+  void stopAllBut(Set<Integer> brokers);
+
+  /**
+   * Speaks only with these homes from now on, and starts those of these brokers that were not here
+   * before.
+   */
+  void run(Set<Integer> brokers, List<HomeNode> homes);
+
+  /** Returns whether a broker runs at its home, and has everything. */
+  boolean isWhole(int broker);
+
+  /** Offers files to the target of a move, until the result is run. */
+  Runnable offer(Move move, BrokerOffer offer);
+
+  /** Connects with the offer of a move's source. */
+  BrokerOffer connect(Move move) throws IOException;
+}

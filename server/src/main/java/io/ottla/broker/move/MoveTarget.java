@@ -1,0 +1,165 @@
+package io.ottla.broker.move;
+
+import io.ottla.broker.identity.BrokerHomes;
+import io.ottla.broker.layout.ClusterLayout;
+import io.ottla.broker.move.MoveHost.AgreedHomes;
+import io.ottla.broker.place.BrokerName;
+import io.ottla.broker.place.HomeNode;
+import io.ottla.broker.place.Move;
+import io.ottla.broker.place.Topology;
+import io.ottla.broker.place.TopologyChange.FinishMove;
+import io.ottla.broker.place.TopologyChange.HandOverMove;
+import io.ottla.disk.Disk;
+import io.ottla.metadata.ClusterIdentity;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Copies the brokers of one cluster that move to this node. One thread at a time; any may ask for
+ * the progress.
+ *
+ * <pre>{@code
+ * broker-2.arriving-17    the copy of move 17, not complete
+ * broker-2.arrived-17     a complete and durable copy of the stopped broker, which never changes again
+ * }</pre>
+ */
+final class MoveTarget {
+  private static final Pattern COPY =
+      Pattern.compile("broker-(\\d+)\\.(arriving|arrived)-(\\d{1,18})");
+  private static final long BYTES_PER_SECOND = 64L << 20;
+
+  /** The broker stops once a pass has fetched less than this, or after so many passes. */
+  private static final long LAST_BYTES = 256L << 20;
+
+  private static final int MOST_PASSES = 10;
+
+  private final ClusterIdentity cluster;
+  private final Disk disk;
+  private final BrokerHomes homes;
+  private final MoveHost host;
+  private final BooleanSupplier isClosed;
+  private final Map<Long, DirectoryCopy> copies = new HashMap<>();
+  private final Map<Long, Integer> percents = new ConcurrentHashMap<>();
+  private int lists;
+
+  MoveTarget(
+      ClusterIdentity cluster,
+      Disk disk,
+      BrokerHomes homes,
+      MoveHost host,
+      BooleanSupplier isClosed) {
+    this.cluster = cluster;
+    this.disk = disk;
+    this.homes = homes;
+    this.host = host;
+    this.isClosed = isClosed;
+  }
+
+  static Path arrived(Path place, long move) {
+    return place.resolveSibling(place.getFileName() + ".arrived-" + move);
+  }
+
+  /** Returns how far each copy is, by move. */
+  Map<Long, Integer> percents() {
+    return Map.copyOf(percents);
+  }
+
+  /** Returns the moves of the cluster's brokers to this node. */
+  List<Move> moves(AgreedHomes agreed) {
+    return agreed.topology().moves().stream()
+        .filter(
+            move -> move.to() == host.node() && move.name().cluster().equals(cluster.clusterId()))
+        .toList();
+  }
+
+  /** Takes the next step of each move. Returns whether none is left before the topology changes. */
+  boolean step(AgreedHomes agreed) throws IOException, InterruptedException {
+    removeWithdrawn(agreed);
+    for (Move move : moves(agreed)) {
+      step(move);
+    }
+    return moves(agreed).isEmpty();
+  }
+
+  private void step(Move move) throws IOException, InterruptedException {
+    Path place = homes.directory(move.name().broker());
+    Path arriving = place.resolveSibling(place.getFileName() + ".arriving-" + move.id());
+    DirectoryCopy copy = copies.computeIfAbsent(move.id(), _ -> new DirectoryCopy(disk, arriving));
+    if (!move.isHanding()) {
+      try (BrokerOffer offer = host.connect(move)) {
+        int passes = 1;
+        while (copy.pass(offer, ++lists, false, progress(move)) > LAST_BYTES
+            && passes < MOST_PASSES) {
+          passes++;
+        }
+      }
+      if (ClusterLayout.cell(move.name().broker()).stream().allMatch(host::isWhole)) {
+        host.submit(new HandOverMove(move.id()));
+        return;
+      }
+      throw new IOException("not all brokers of the cell have everything");
+    }
+    // In this order: the keeper notes the stay before it renames the copy, which must not be made
+    // again then.
+    if (!disk.exists(arrived(place, move.id()))
+        && homes.stay(move.name().broker()).since() != move.id()) {
+      try (BrokerOffer offer = host.connect(move)) {
+        copy.pass(offer, LeavingBroker.FINAL, true, progress(move));
+      }
+      disk.rename(arriving, arrived(place, move.id()));
+    }
+    disk.createDirectoriesDurably(place.getParent());
+    disk.forceDirectory(place.getParent());
+    host.submit(new FinishMove(move.id()));
+  }
+
+  /** Keeps the pace while the broker runs. Once it stands still, the copy hurries. */
+  private DirectoryCopy.CopyProgress progress(Move move) {
+    AtomicLong dueNanos = new AtomicLong(System.nanoTime());
+    return (doneBytes, totalBytes, fetchedBytes) -> {
+      if (isClosed.getAsBoolean()
+          || host.agreed().flatMap(now -> now.topology().move(move.id())).isEmpty()) {
+        throw new IOException("the move is over");
+      }
+      percents.merge(move.id(), (int) (doneBytes * 99 / totalBytes), Math::max);
+      if (!move.isHanding()) {
+        LockSupport.parkNanos(
+            dueNanos.addAndGet(TimeUnit.SECONDS.toNanos(fetchedBytes) / BYTES_PER_SECOND)
+                - System.nanoTime());
+      }
+    };
+  }
+
+  private void removeWithdrawn(AgreedHomes agreed) throws IOException {
+    Topology topology = agreed.topology();
+    copies.keySet().removeIf(id -> topology.move(id).isEmpty());
+    percents.keySet().retainAll(copies.keySet());
+    for (Path parent :
+        cluster.brokers().stream()
+            .map(broker -> homes.directory(broker.id()).getParent())
+            .distinct()
+            .toList()) {
+      for (Path child : disk.list(parent)) {
+        Matcher name = COPY.matcher(child.getFileName().toString());
+        if (name.matches()) {
+          long id = Long.parseLong(name.group(3));
+          HomeNode home =
+              topology.home(new BrokerName(cluster.clusterId(), Integer.parseInt(name.group(1))));
+          if (id <= agreed.index() && topology.move(id).isEmpty() && home.since() != id) {
+            disk.deleteTree(child);
+          }
+        }
+      }
+    }
+  }
+}

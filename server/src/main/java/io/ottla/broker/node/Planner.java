@@ -1,0 +1,151 @@
+package io.ottla.broker.node;
+
+import io.ottla.broker.identity.NodeFile;
+import io.ottla.broker.layout.ClusterLayout;
+import io.ottla.broker.place.BrokerName;
+import io.ottla.broker.place.HomeNode;
+import io.ottla.broker.place.Move;
+import io.ottla.broker.place.NodeRoom;
+import io.ottla.broker.place.Placement;
+import io.ottla.broker.place.Placement.Presence;
+import io.ottla.broker.place.Placement.SeenBroker;
+import io.ottla.broker.place.Placement.SeenNode;
+import io.ottla.broker.place.Topology;
+import io.ottla.broker.place.TopologyChange;
+import io.ottla.broker.place.TopologyChange.AddNode;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Takes in new nodes, and has brokers move as {@link Placement} says. It works while this node
+ * leads the deployment. One thread takes the steps; any may ask for a placement.
+ */
+final class Planner {
+  private static final Logger LOG = LoggerFactory.getLogger(Planner.class);
+  private static final Duration LONGEST_HANDING = Duration.ofMinutes(5);
+  private static final Duration AWAY_AFTER = Duration.ofSeconds(10);
+
+  private final Nodes nodes;
+  private final NodeWatch watch;
+  private final Duration lostAfter;
+
+  /**
+   * When each node was last heard. Time in which this node did not lead, or stood still, does not
+   * count.
+   */
+  private final Map<Integer, Long> heardNanos = new ConcurrentHashMap<>();
+
+  /** When each move was first seen with its broker stopped. */
+  private final Map<Move, Long> handingNanos = new HashMap<>();
+
+  private long stepNanos = System.nanoTime();
+
+  Planner(Nodes nodes, NodeWatch watch, Duration lostAfter) {
+    this.nodes = nodes;
+    this.watch = watch;
+    this.lostAfter = lostAfter;
+  }
+
+  void step() {
+    if (!nodes.isLeading() || System.nanoTime() - stepNanos > AWAY_AFTER.toNanos() / 2) {
+      heardNanos.clear();
+    }
+    stepNanos = System.nanoTime();
+    if (!nodes.isLeading() || !nodes.isWhole() || nodes.count() < ClusterLayout.CELL_BROKERS) {
+      return;
+    }
+    Optional<TopologyChange> change = newcomer().or(this::overdue).or(() -> placement().next());
+    try {
+      if (change.isPresent()) {
+        nodes.change(change.get());
+        LOG.info("topology changed: change={}", change.get());
+      }
+    } catch (IOException e) {
+      LOG.debug("topology not changed: change={}", change, e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** A target whose disk hangs still answers. It must not keep a cell at two replicas. */
+  private Optional<TopologyChange> overdue() {
+    List<Move> handing = nodes.view().topology().moves().stream().filter(Move::isHanding).toList();
+    handingNanos.keySet().retainAll(handing);
+    return handing.stream()
+        .filter(
+            move ->
+                stepNanos - handingNanos.computeIfAbsent(move, _ -> stepNanos)
+                    > LONGEST_HANDING.toNanos())
+        .findFirst()
+        .map(move -> new TopologyChange.WithdrawMove(move.id()));
+  }
+
+  /** While a node is missing, a new one may be meant to take its place. A person says so then. */
+  private Optional<TopologyChange> newcomer() {
+    Map<Integer, NodeWord> members = watch.members();
+    NodeFile file = nodes.file();
+    return watch.all().stream()
+        .filter(
+            word ->
+                !word.isMember()
+                    && !file.nodes().contains(word.uuid())
+                    && word.growth().equals(GrowthWord.NONE))
+        .filter(word -> !Collections.disjoint(word.join(), watch.addressesIn(file.deploymentId())))
+        .filter(_ -> members.keySet().containsAll(nodes.ids()) && nodes.count() < Nodes.MOST)
+        .findFirst()
+        .map(word -> new AddNode(file.nodes().size() + 1, word.uuid()));
+  }
+
+  Placement placement() {
+    DeploymentView view = nodes.view();
+    Topology topology = view.topology();
+    Map<Integer, NodeWord> words = watch.members();
+    Map<Integer, SeenNode> seen = new TreeMap<>();
+    for (int node : nodes.file().ids()) {
+      if (!topology.removed().contains(node)) {
+        seen.put(node, seen(node, Optional.ofNullable(words.get(node))));
+      }
+    }
+    Map<BrokerName, SeenBroker> brokers = new LinkedHashMap<>();
+    for (BrokerName name : view.brokers()) {
+      HomeNode home = topology.home(name);
+      Optional<NodeWord> word = Optional.ofNullable(words.get(home.node()));
+      Optional<SeenBroker> said =
+          name.cluster().equals(BrokerName.VOTERS)
+              ? word.map(
+                  one ->
+                      new SeenBroker(
+                          one.view().wholeVote().equals(OptionalLong.of(home.since())), 0))
+              : word.flatMap(one -> one.brokers().broker(name, home))
+                  .map(one -> new SeenBroker(one.isWhole(), one.bytes()));
+      brokers.put(name, said.orElse(new SeenBroker(false, 0)));
+    }
+    return new Placement(topology, seen, brokers);
+  }
+
+  private SeenNode seen(int node, Optional<NodeWord> word) {
+    long nowNanos = System.nanoTime();
+    NodeRoom room = word.map(one -> one.brokers().room()).orElse(NodeRoom.UNKNOWN);
+    if (word.isPresent()) {
+      heardNanos.put(node, nowNanos);
+      return new SeenNode(room.equals(NodeRoom.UNKNOWN) ? Presence.SILENT : Presence.UP, room);
+    }
+    long silentNanos = nowNanos - heardNanos.computeIfAbsent(node, _ -> nowNanos);
+    return new SeenNode(
+        silentNanos > lostAfter.toNanos()
+            ? Presence.LOST
+            : silentNanos > AWAY_AFTER.toNanos() ? Presence.AWAY : Presence.SILENT,
+        room);
+  }
+}

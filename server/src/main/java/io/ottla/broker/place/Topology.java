@@ -1,0 +1,171 @@
+package io.ottla.broker.place;
+
+import io.ottla.broker.layout.ClusterLayout;
+import io.ottla.broker.place.TopologyChange.AddNode;
+import io.ottla.broker.place.TopologyChange.BeginMove;
+import io.ottla.broker.place.TopologyChange.DrainNode;
+import io.ottla.broker.place.TopologyChange.FinishMove;
+import io.ottla.broker.place.TopologyChange.HandOverMove;
+import io.ottla.broker.place.TopologyChange.RemakeBroker;
+import io.ottla.broker.place.TopologyChange.RemoveNode;
+import io.ottla.broker.place.TopologyChange.SettleCluster;
+import io.ottla.broker.place.TopologyChange.WithdrawMove;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.stream.IntStream;
+
+/**
+ * The nodes that came and went, and the homes of all brokers. Immutable.
+ *
+ * <p>Always true: each broker has one home, which is not a removed node. The brokers of a cell are
+ * on different nodes, and at most one of them moves.
+ *
+ * @param joined the nodes that came after the founding, by number
+ * @param homes the homes by cluster and broker. Broker k is on node k unless it is named here
+ */
+public record Topology(
+    SortedMap<Integer, UUID> joined,
+    Set<Integer> draining,
+    Set<Integer> removed,
+    SortedMap<UUID, SortedMap<Integer, HomeNode>> homes,
+    List<Move> moves) {
+  /** The topology of a deployment as it was founded. */
+  public static final Topology FOUNDED =
+      new Topology(new TreeMap<>(), new TreeSet<>(), new TreeSet<>(), new TreeMap<>(), List.of());
+
+  public HomeNode home(BrokerName name) {
+    HomeNode named =
+        homes.getOrDefault(name.cluster(), Collections.emptySortedMap()).get(name.broker());
+    return named == null ? new HomeNode(name.broker(), 0) : named;
+  }
+
+  /** Returns the homes of a cluster's brokers. Broker k is element k - 1. */
+  public List<HomeNode> homesOf(UUID cluster, int brokers) {
+    return IntStream.rangeClosed(1, brokers)
+        .mapToObj(broker -> home(new BrokerName(cluster, broker)))
+        .toList();
+  }
+
+  /** Returns the homes of the three brokers in this one's cell. */
+  public List<HomeNode> cellOf(BrokerName name) {
+    return ClusterLayout.cell(name.broker()).stream()
+        .map(broker -> home(new BrokerName(name.cluster(), broker)))
+        .toList();
+  }
+
+  public Optional<Move> move(long id) {
+    return moves.stream().filter(move -> move.id() == id).findAny();
+  }
+
+  public Optional<Move> moveOf(BrokerName name) {
+    return moves.stream().filter(move -> move.name().equals(name)).findAny();
+  }
+
+  /**
+   * Returns why a change cannot be made; empty if it can.
+   *
+   * @param brokers all brokers that exist, and the votes
+   */
+  public Optional<String> refusal(TopologyChange change, List<BrokerName> brokers) {
+    return switch (change) {
+      case AddNode(int node, UUID uuid) ->
+          unless(
+              !joined.containsKey(node) && !joined.containsValue(uuid),
+              "the node or its number is known already");
+      case DrainNode(int node, _) ->
+          unless(!removed.contains(node), "node " + node + " is removed");
+      case RemoveNode(int node) ->
+          unless(
+              brokers.stream().noneMatch(name -> home(name).node() == node)
+                  && moves.stream().noneMatch(move -> move.involves(node)),
+              "node " + node + " still has brokers or a vote: drain it first");
+      case SettleCluster(_, List<Integer> nodes) ->
+          unless(nodes.stream().noneMatch(removed::contains), "a node was removed meanwhile");
+      case BeginMove(BrokerName name, int to, List<HomeNode> seen) ->
+          unless(brokers.contains(name) && mayGo(name, to, seen), "the cell has changed");
+      case RemakeBroker(BrokerName name, int to, List<HomeNode> seen) ->
+          unless(brokers.contains(name) && mayGo(name, to, seen), "the cell has changed");
+      case HandOverMove(long id) -> unless(move(id).isPresent(), "the move is over");
+      case FinishMove(long id) ->
+          unless(move(id).filter(Move::isHanding).isPresent(), "the move is over");
+      case WithdrawMove _ -> Optional.empty();
+    };
+  }
+
+  private static Optional<String> unless(boolean isAllowed, String refusal) {
+    return isAllowed ? Optional.empty() : Optional.of(refusal);
+  }
+
+  private boolean mayGo(BrokerName name, int to, List<HomeNode> seen) {
+    return cellOf(name).equals(seen)
+        && seen.stream().noneMatch(home -> home.node() == to)
+        && !removed.contains(to)
+        && moves.stream().noneMatch(move -> move.name().sharesCell(name));
+  }
+
+  /**
+   * Returns the topology after a change that has no {@link #refusal}, in the entry of this index.
+   */
+  public Topology after(TopologyChange change, long index) {
+    Topology next = copy();
+    switch (change) {
+      case AddNode(int node, UUID uuid) -> next.joined.put(node, uuid);
+      case DrainNode(int node, boolean drains) when drains -> next.draining.add(node);
+      case DrainNode(int node, _) -> next.draining.remove(node);
+      case RemoveNode(int node) -> {
+        next.draining.remove(node);
+        next.removed.add(node);
+      }
+      case SettleCluster(UUID cluster, List<Integer> nodes) -> {
+        for (int broker = 1; broker <= nodes.size(); broker++) {
+          next.put(new BrokerName(cluster, broker), new HomeNode(nodes.get(broker - 1), 0));
+        }
+      }
+      case BeginMove(BrokerName name, int to, _) ->
+          next.moves.add(new Move(index, name, home(name).node(), to, false));
+      case RemakeBroker(BrokerName name, int to, _) -> next.put(name, new HomeNode(to, index));
+      case HandOverMove(long id) ->
+          next.moves.replaceAll(
+              move ->
+                  move.id() == id ? new Move(id, move.name(), move.from(), move.to(), true) : move);
+      case FinishMove(long id) -> {
+        Move move = move(id).orElseThrow();
+        next.moves.remove(move);
+        next.put(move.name(), new HomeNode(move.to(), id));
+      }
+      case WithdrawMove(long id) -> next.moves.removeIf(move -> move.id() == id);
+    }
+    return next;
+  }
+
+  /** Returns the topology without a cluster that was deleted. */
+  public Topology without(UUID cluster) {
+    Topology next = copy();
+    next.homes.remove(cluster);
+    next.moves.removeIf(move -> move.name().cluster().equals(cluster));
+    return next;
+  }
+
+  /** Returns a copy, which is changed only before anybody else has it. */
+  private Topology copy() {
+    return new Topology(
+        new TreeMap<>(joined),
+        new TreeSet<>(draining),
+        new TreeSet<>(removed),
+        new TreeMap<>(homes),
+        new ArrayList<>(moves));
+  }
+
+  private void put(BrokerName name, HomeNode home) {
+    var ofCluster = new TreeMap<>(homes.getOrDefault(name.cluster(), Collections.emptySortedMap()));
+    ofCluster.put(name.broker(), home);
+    homes.put(name.cluster(), ofCluster);
+  }
+}

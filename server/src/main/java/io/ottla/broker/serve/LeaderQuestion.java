@@ -1,0 +1,164 @@
+package io.ottla.broker.serve;
+
+import io.ottla.broker.sequence.IdWindow;
+import io.ottla.broker.store.LedReplica;
+import io.ottla.broker.store.OffsetLookup;
+import io.ottla.broker.store.PartitionConfig;
+import io.ottla.broker.store.PartitionId;
+import io.ottla.broker.store.PartitionReader;
+import io.ottla.groups.queue.QueueChange.QueueRules;
+import io.ottla.groups.queue.QueueTable.QueueKey;
+import io.ottla.groups.state.GroupTable;
+import io.ottla.log.segment.BatchPlace;
+import io.ottla.log.segment.SegmentDigest;
+import io.ottla.log.segment.SegmentSummary;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/**
+ * A question to the replica that leads a data group, wherever it is. It changes nothing. Questions
+ * and answers travel as JSON. Immutable.
+ */
+public sealed interface LeaderQuestion<T> {
+  T of(LedReplica led) throws IOException;
+
+  /** Returns whether the leader must prove first that it still leads. */
+  default boolean needsProof() {
+    return true;
+  }
+
+  /** A question of a reader, which has its proof already. */
+  sealed interface ReaderQuestion<T> extends LeaderQuestion<T> {
+    @Override
+    default boolean needsProof() {
+      return false;
+    }
+  }
+
+  /** The settings of a topic's partitions in the group, by partition. */
+  record TopicConfigs(UUID topicId) implements LeaderQuestion<Map<Integer, PartitionConfig>> {
+    @Override
+    public Map<Integer, PartitionConfig> of(LedReplica led) {
+      return led.configs().entrySet().stream()
+          .filter(each -> each.getKey().topicId().equals(topicId))
+          .collect(Collectors.toMap(each -> each.getKey().partition(), Map.Entry::getValue));
+    }
+  }
+
+  /**
+   * The answers of some partitions of a queue, in their order; empty where the queue is not open.
+   */
+  record AboutQueue<A>(
+      List<QueueKey> keys, QueueRules rules, long clockMs, QueueQuestion<A> question)
+      implements LeaderQuestion<List<Optional<A>>> {
+    @Override
+    public List<Optional<A>> of(LedReplica led) {
+      return keys.stream().map(key -> led.lookAtQueue(key, rules, clockMs, question::of)).toList();
+    }
+
+    @Override
+    public boolean needsProof() {
+      return !question.isHint();
+    }
+  }
+
+  record HasPartitions() implements LeaderQuestion<Boolean> {
+    @Override
+    public Boolean of(LedReplica led) {
+      return led.partitions().iterator().hasNext();
+    }
+  }
+
+  record ConsumerGroups() implements LeaderQuestion<GroupTable> {
+    @Override
+    public GroupTable of(LedReplica led) {
+      return led.groups();
+    }
+  }
+
+  record ProducersLastUsed() implements LeaderQuestion<Map<Long, Long>> {
+    @Override
+    public Map<Long, Long> of(LedReplica led) {
+      return led.producersLastUsedMs();
+    }
+  }
+
+  record IdsBelow(PartitionId id, long endOffset)
+      implements LeaderQuestion<List<IdWindow.Snapshot>> {
+    @Override
+    public List<IdWindow.Snapshot> of(LedReplica led) {
+      return led.idsBelow(id, endOffset);
+    }
+  }
+
+  record SizeFrom(PartitionId id, long offset) implements ReaderQuestion<Long> {
+    @Override
+    public Long of(LedReplica led) throws IOException {
+      return led.reader().sizeBytesFrom(id.topicId(), id.partition(), offset);
+    }
+  }
+
+  record OffsetAt(PartitionId id, long timestampMs) implements ReaderQuestion<OffsetLookup> {
+    @Override
+    public OffsetLookup of(LedReplica led) throws IOException {
+      return led.reader().offsetForTimestamp(id.topicId(), id.partition(), timestampMs);
+    }
+  }
+
+  record LatestTime(PartitionId id) implements ReaderQuestion<OffsetLookup> {
+    @Override
+    public OffsetLookup of(LedReplica led) throws IOException {
+      return led.reader().latestTimestamp(id.topicId(), id.partition());
+    }
+  }
+
+  record OffsetNear(PartitionId id, long timestampMs) implements ReaderQuestion<OptionalLong> {
+    @Override
+    public OptionalLong of(LedReplica led) throws IOException {
+      return led.reader().offsetNear(id.topicId(), id.partition(), timestampMs);
+    }
+  }
+
+  record FirstTime(PartitionId id, long offset) implements ReaderQuestion<OptionalLong> {
+    @Override
+    public OptionalLong of(LedReplica led) throws IOException {
+      return led.reader().firstTimestampMs(id.topicId(), id.partition(), offset);
+    }
+  }
+
+  record SegmentsOf(PartitionId id) implements ReaderQuestion<List<SegmentSummary>> {
+    @Override
+    public List<SegmentSummary> of(LedReplica led) {
+      return led.reader().segments(id.topicId(), id.partition());
+    }
+  }
+
+  record DamageAt(PartitionId id, long offset)
+      implements ReaderQuestion<Optional<PartitionReader.Range>> {
+    @Override
+    public Optional<PartitionReader.Range> of(LedReplica led) {
+      return led.reader().damageAt(id.topicId(), id.partition(), offset);
+    }
+  }
+
+  record BatchAt(PartitionId id, BatchPlace place) implements ReaderQuestion<Optional<ByteBuffer>> {
+    @Override
+    public Optional<ByteBuffer> of(LedReplica led) throws IOException {
+      return led.reader().batchAt(id.topicId(), id.partition(), place);
+    }
+  }
+
+  record DigestOf(PartitionId id, SegmentSummary upTo)
+      implements ReaderQuestion<Optional<SegmentDigest>> {
+    @Override
+    public Optional<SegmentDigest> of(LedReplica led) throws IOException {
+      return led.reader().digest(id.topicId(), id.partition(), upTo);
+    }
+  }
+}

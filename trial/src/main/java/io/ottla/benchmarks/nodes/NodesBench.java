@@ -1,0 +1,232 @@
+package io.ottla.benchmarks.nodes;
+
+import io.ottla.benchmarks.nodes.SpreadLoad.TimedAck;
+import io.ottla.testkit.Api;
+import io.ottla.testkit.LocalNodes;
+import io.ottla.testkit.PackagedServer;
+import io.ottla.testkit.ServerProcess;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * {@code ./ottla bench nodes}. On one machine, more nodes cannot be faster. So it counts work, and
+ * holds each node to a part of a processor.
+ */
+@Command(
+    name = "nodes",
+    description =
+        "Measures how the work per event falls with more nodes, and what the loss of one stops."
+            + " Each has one broker and four partitions.")
+public final class NodesBench implements Callable<Integer> {
+  private static final int PARTITIONS_PER_NODE = 4;
+  private static final int RUN = 200;
+
+  @Option(
+      names = "--nodes",
+      split = ",",
+      defaultValue = "3,6,9",
+      description = "Multiples of three. Default: ${DEFAULT-VALUE}.")
+  private List<Integer> counts = List.of();
+
+  @Option(
+      names = "--rate",
+      defaultValue = "2000",
+      description =
+          "Events per second and node, while the work is counted. Default: ${DEFAULT-VALUE}.")
+  private int rate;
+
+  @Option(
+      names = "--cpu",
+      defaultValue = "0.15",
+      description =
+          "The part of a processor for each node, at full speed; this needs root and cgroups of"
+              + " version 1. Default: ${DEFAULT-VALUE}.")
+  private double cpu;
+
+  @Option(
+      names = "--seconds",
+      defaultValue = "10",
+      description = "The time of each measurement and warm-up. Default: ${DEFAULT-VALUE}.")
+  private int seconds;
+
+  /** The figures of the first number of nodes, by protocol. */
+  private final Map<String, NodesFigures> first = new HashMap<>();
+
+  private record NodesFigures(double busiestMicros, double heldPerNode) {}
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    System.out.println(
+        "nodes protocol  rate reached  busiest us/event  ratio   held events/s  of linear "
+            + " throttled  failures");
+    for (int count : counts) {
+      List<ServerProcess.Command> commands = new ArrayList<>();
+      Path directory = Files.createTempDirectory("ottla-nodes-");
+      PackagedServer packaged = PackagedServer.find(Path.of(System.getProperty("ottla.home", ".")));
+      for (int id = 1; id <= count; id++) {
+        Path own = Files.createDirectory(directory.resolve("node-" + id));
+        commands.add(
+            new ServerProcess.Command(
+                packaged.classPath(),
+                packaged.jvmOptions(),
+                List.of("--port", "0", "--data-dir", own.resolve("data").toString()),
+                own,
+                own.resolve("server.log")));
+      }
+      try (LocalNodes nodes = LocalNodes.start(commands, Duration.ofMinutes(3));
+          Api api = new Api(nodes.node(1).url(), Duration.ofMinutes(2))) {
+        measure(nodes, api);
+      } finally {
+        try (Stream<Path> paths = Files.walk(directory)) {
+          for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
+            Files.delete(path);
+          }
+        }
+      }
+    }
+    return 0;
+  }
+
+  private void measure(LocalNodes nodes, Api api) throws IOException, InterruptedException {
+    List<URI> urls = nodes.all().stream().map(ServerProcess::url).toList();
+    int partitions = PARTITIONS_PER_NODE * urls.size();
+    JsonNode cluster =
+        api.post(
+                "/cluster",
+                Api.object().put("name", "c").put("num_brokers", urls.size()).put("kafka_port", 0))
+            .expect(201);
+    api.post(
+            "/topic",
+            Api.object()
+                .put("name", SpreadLoad.TOPIC)
+                .put("partitions", partitions)
+                .put("compression", "none"))
+        .expect(201);
+    try (var load =
+        new SpreadLoad(
+            urls,
+            partitions,
+            RUN,
+            Optional.of(
+                "127.0.0.1:" + cluster.required("brokers").findValue("kafka_port").asInt()))) {
+      measure("kafka", nodes, load);
+    }
+    try (var load = new SpreadLoad(urls, partitions, RUN, Optional.empty())) {
+      measure("http", nodes, load);
+    }
+    try (var load =
+        new SpreadLoad(urls.subList(0, urls.size() - 1), partitions, 1, Optional.empty())) {
+      load.pace(2.0 * partitions);
+      lose(nodes, api, load);
+    }
+  }
+
+  private void measure(String protocol, LocalNodes nodes, SpreadLoad load)
+      throws IOException, InterruptedException {
+    Duration time = Duration.ofSeconds(seconds);
+    int count = nodes.all().size();
+    load.during(time.multipliedBy(count).dividedBy(3));
+    load.pace((double) rate * count);
+    load.during(Duration.ofSeconds(2));
+    List<Long> before = cpuNanos(nodes);
+    double events = (double) RUN * load.during(time).size();
+    List<Long> after = cpuNanos(nodes);
+    double busiestMicros =
+        (double)
+                IntStream.range(0, count)
+                    .mapToLong(i -> after.get(i) - before.get(i))
+                    .max()
+                    .orElseThrow()
+            / 1000
+            / events;
+    double held = Double.NaN;
+    double throttled = Double.NaN;
+    if (CpuLimit.isPossible()) {
+      try (CpuLimit limit = new CpuLimit()) {
+        for (ServerProcess node : nodes.all()) {
+          limit.hold(node.pid(), cpu);
+        }
+        load.pace(Double.POSITIVE_INFINITY);
+        load.during(Duration.ofSeconds(2));
+        held = (double) RUN * load.during(time).size() / seconds;
+        throttled = limit.throttled();
+      }
+    }
+    first.putIfAbsent(protocol, new NodesFigures(busiestMicros, held / count));
+    NodesFigures base = first.get(protocol);
+    System.out.printf(
+        "%5d %-8s %11.0f %% %17.1f %6.2f %,15.0f %10.2f %8.0f %% %9d%n",
+        count,
+        protocol,
+        100 * events / seconds / rate / count,
+        busiestMicros,
+        busiestMicros / base.busiestMicros(),
+        held,
+        held / count / base.heldPerNode(),
+        100 * throttled,
+        load.failures());
+  }
+
+  private static List<Long> cpuNanos(LocalNodes nodes) {
+    return nodes.all().stream()
+        .map(
+            node ->
+                ProcessHandle.of(node.pid())
+                    .flatMap(process -> process.info().totalCpuDuration())
+                    .orElseThrow()
+                    .toNanos())
+        .toList();
+  }
+
+  /** Kills the last node, and compares the partitions that it led with the others. */
+  private static void lose(LocalNodes nodes, Api api, SpreadLoad load)
+      throws IOException, InterruptedException {
+    int last = nodes.all().size();
+    Duration time = Duration.ofSeconds(5);
+    load.during(time);
+    List<TimedAck> before = load.during(time);
+    List<String> brokers =
+        api.get("/node")
+            .expect(200)
+            .required("nodes")
+            .get(last - 1)
+            .required("brokers")
+            .findValuesAsString("id");
+    List<String> leaders =
+        api.get("/topic/" + SpreadLoad.TOPIC).expect(200).findValuesAsString("leader");
+    Predicate<TimedAck> wasLed = ack -> brokers.contains(leaders.get(ack.partition()));
+    nodes.node(last).kill();
+    List<TimedAck> after = load.during(time);
+    System.out.printf(
+        "      node %d killed: it led %d of %d partitions; %d of them went on, after at most %.0f"
+            + " ms; the others' p99 was %.0f ms, and %.0f ms before%n",
+        last,
+        leaders.stream().filter(brokers::contains).count(),
+        leaders.size(),
+        after.stream().filter(wasLed).map(TimedAck::partition).distinct().count(),
+        millis(after, wasLed, 1),
+        millis(after, wasLed.negate(), 0.99),
+        millis(before, wasLed.negate(), 0.99));
+  }
+
+  private static double millis(List<TimedAck> acks, Predicate<TimedAck> which, double quantile) {
+    long[] nanos = acks.stream().filter(which).mapToLong(TimedAck::nanos).sorted().toArray();
+    return nanos.length == 0 ? Double.NaN : nanos[(int) ((nanos.length - 1) * quantile)] / 1e6;
+  }
+}
