@@ -82,7 +82,7 @@
       **/RecoverIT.java, **/system/NodesIT.java, **/KafkaNodesIT.java, **/KafkaRollingStopsIT.java, **/KafkaProducerIT.java,
       **/KafkaExactlyOnceIT.java, **/BigGroupIT.java, **/ManyConnectionsIT.java, **/FullSharesIT.java, **/StreamResumeIT.java,
       **/BrowserStreamIT.java, **/InterruptedChangesIT.java, **/*ChaosIT.java, **/*AttackIT.java, **/SeededBugsIT.java,
-      **/RotOnNodesTest.java, **/RecoveredMetadataTest.java, **/MoreNodesIT.java
+      **/RotOnNodesTest.java, **/RecoveredMetadataTest.java, **/MoreNodesIT.java, **/BankIT.java
     </slow.tests>
   </properties>
 

@@ -192,6 +192,24 @@ groups:
           summary: Queue {{ $labels.queue }} has an unfinished event that is {{ $value | humanizeDuration }} old.
           description: GET /queue/{{ $labels.queue }} says whether it is paused or failing. Look whether its workers run, and add more if they are busy.
 
+      - alert: OttlaTransactionIsOpenForLong
+        expr: ottla_transaction_oldest_seconds > 300
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: Readers in cluster {{ $labels.cluster }} wait for a transaction that is {{ $value | humanizeDuration }} old.
+          description: GET /transaction names it. If its producer is gone, abort it with DELETE /transaction/ID.
+
+      - alert: OttlaPromiseIsLate
+        expr: ottla_promise_oldest_seconds > 10
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: Committed transactions of cluster {{ $labels.cluster }} do not reach all their partitions.
+          description: A data group has no leader, or its disk hangs. GET /health/ready says which.
+
       - alert: OttlaDeadLetters
         expr: ottla_queue_events{state="dead"} > 0
         for: 5m

@@ -15,6 +15,7 @@ import org.apache.kafka.streams.kstream.TimeWindows;
 /**
  * Counts the words of the topic {@code text} with Kafka Streams: in all into {@code counts}, and by
  * the day into {@code counts-by-day}. The arguments are the brokers and a directory for the state.
+ * A third one is the processing guarantee.
  * Ends when its input does.
  */
 public final class WordCount {
@@ -29,6 +30,9 @@ public final class WordCount {
     settings.put(StreamsConfig.DEFAULT_KEY_SERDE_CLASS_CONFIG, Serdes.StringSerde.class);
     settings.put(StreamsConfig.DEFAULT_VALUE_SERDE_CLASS_CONFIG, Serdes.StringSerde.class);
     settings.put(StreamsConfig.COMMIT_INTERVAL_MS_CONFIG, 200);
+    if (arguments.length > 2) {
+      settings.put(StreamsConfig.PROCESSING_GUARANTEE_CONFIG, arguments[2]);
+    }
     settings.put("repartition.purge.interval.ms", 500);
     settings.put(StreamsConfig.consumerPrefix("session.timeout.ms"), 6_000);
     settings.put(StreamsConfig.consumerPrefix("heartbeat.interval.ms"), 500);

@@ -5,13 +5,13 @@ consume SERVERS TOPIC GROUP          reads what the group has not committed, and
 read    SERVERS TOPICS SETTINGS      prints topic, partition, offset and value of all records; SETTINGS is Python
 number  SERVERS TOPIC                sends 0, 1, 2... to partition 0 until standard input ends; says how many are acknowledged
 topics  SERVERS                      prints each topic with the number of its partitions
-transact SERVERS                     begins to use transactions, and prints why it may not
+transact SERVERS                     commits 1 and 3 to the topic "transacted" with offsets, and aborts 2 and 4
 """
 import sys
 import threading
 import time
 
-from confluent_kafka import Consumer, KafkaError, KafkaException, Producer
+from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 
 
@@ -111,10 +111,14 @@ def topics(servers):
 
 def transact(servers):
     producer = Producer({"bootstrap.servers": servers, "transactional.id": "t"})
-    try:
-        producer.init_transactions(60)
-    except KafkaException as refused:
-        print(refused)
+    group = Consumer({"bootstrap.servers": servers, "group.id": "transacted"}).consumer_group_metadata()
+    producer.init_transactions(60)
+    for number in range(1, 5):
+        producer.begin_transaction()
+        producer.produce("transacted", str(number))
+        producer.flush(60)
+        producer.send_offsets_to_transaction([TopicPartition("transacted", 0, number)], group, 60)
+        (producer.commit_transaction if number % 2 else producer.abort_transaction)(60)
 
 
 if __name__ == "__main__":

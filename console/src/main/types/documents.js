@@ -169,3 +169,6 @@ var QueueList;
 
 /** @typedef {{delivery: number, reason: string}} */
 var DeadLetter;
+
+/** @typedef {{transactional_id: string, since: string, partitions: !Array<{topic: string}>}} */
+var OpenTransaction;

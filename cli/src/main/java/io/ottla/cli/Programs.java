@@ -41,6 +41,7 @@ final class Programs {
           bench tail --brokers= --partitions= --rate= --seconds= --subscribers= --url= --warm-up=
           bench idle --brokers= --partitions= --subscribers= --url=
           bench producers --brokers= --partitions= --producers= --requests=
+          bench transact --brokers= --partitions= --rounds= --seconds= --url=
           bench restart --brokers= --gigabytes= --partitions= --rest= --restarts= --segment-bytes=
           bench nodes --cpu= --nodes= --rate= --seconds=
           torture --brokers= --damages= --dir= --events= --faults=kill,damage,clock,full,heap,pause,clients,requests,idle,nodes --keep \

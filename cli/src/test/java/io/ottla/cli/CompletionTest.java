@@ -76,7 +76,7 @@ class CompletionTest {
             "--data-dir --disk-reserve-mib --disk-reserve",
             "--all-groups --alone --adopt",
             "--help --version --keep --nodes --url",
-            "upload client read tail idle producers restart nodes",
+            "upload client read tail idle producers transact restart nodes",
             "--connections",
             "kill damage clock full heap pause clients requests idle nodes");
   }

@@ -49,7 +49,7 @@ export function mayAdminister() {
 
 /** Returns whether the user may publish to a topic. */
 export function mayProduce(cluster, topic) {
-  return mayOperate() || (!isReadOnly() && rights.some((right) => right.startsWith('produce:') && covers(right.slice('produce:'.length), cluster, topic)));
+  return mayOperate() || (!isReadOnly() && rights.some((right) => right.startsWith('produce:') && covers(right.slice('produce:'.length).split('@')[0], cluster, topic)));
 }
 
 /** Returns whether a grant such as `orders-*` or `c1/orders` means this topic. */

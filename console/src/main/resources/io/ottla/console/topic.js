@@ -11,6 +11,7 @@ import { mayOperate, mayProduce } from './rights.js';
 import { go, link } from './route.js';
 import { Table } from './table.js';
 import { Traffic } from './traffic.js';
+import { OpenTransactions } from './transactions.js';
 import { DeleteDialog, DeleteSection, Facts, Field, Form, Limit, Loaded, Section, Tabs, View } from './ui.js';
 
 const TABS = [
@@ -26,6 +27,7 @@ export function Topic({ cluster, name, tab = '' }) {
   return h(
     View,
     { title: name, actions: h('a', { class: 'quiet', href: link(['cluster', cluster]) }, `Cluster ${cluster}`) },
+    h(OpenTransactions, { cluster, topic: name }),
     h(Tabs, { label: `Topic ${name}`, base: ['topic', cluster, name], tabs: TABS.filter(([path]) => path !== 'produce' || mayProduce(cluster, name)), current: tab }),
     tab === '' && h(Events, { cluster, topic: name }),
     tab === 'groups' && h(GroupList, { cluster, topic: name }),

@@ -195,6 +195,20 @@ public final class ForgetfulDisk implements Disk {
   }
 
   @Override
+  public synchronized void link(Path existing, Path name) throws IOException {
+    requirePower();
+    if (!(directory(existing.toAbsolutePath().getParent())
+            .live
+            .get(existing.getFileName().toString())
+        instanceof FileNode file)) {
+      throw new NoSuchFileException(existing.toString());
+    }
+    directory(name.toAbsolutePath().getParent())
+        .change(new NameChange(null, name.getFileName().toString(), file, NO_MOVE));
+    step();
+  }
+
+  @Override
   public synchronized void delete(Path path) throws IOException {
     requirePower();
     Directory parent = directoryOrNull(path.toAbsolutePath().getParent());

@@ -157,6 +157,7 @@ class ClusterMetadataRandomTest {
       }
       return switch (command) {
         case MetadataCommand.InitializeCluster unreachable -> throw new AssertionError(unreachable);
+        case MetadataCommand.SplitCells unreachable -> throw new AssertionError(unreachable);
         case MetadataCommand.CreateTopic create -> create(create, nowMs);
         case MetadataCommand.AlterTopic alter -> alter(alter);
         case MetadataCommand.DeleteTopic delete -> delete(delete);

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -267,5 +268,29 @@ class ClusterMetadataTest {
     index++;
     ByteBuffer payload = MetadataCodec.encode(command).asReadOnlyBuffer();
     return metadata.apply(new Entry(index, 1, 1000 + index, payload));
+  }
+
+  @Test
+  void aSplitDealsEachGroupsPartitionsAmongItsChildren() throws IOException {
+    initialize(0, 3);
+    for (int i = 0; i < 9; i++) {
+      apply(create("a" + i, 1));
+    }
+    apply(create("b", 2));
+    apply(create("wide", 10));
+    ClusterIdentity larger = metadata.view().identity().orElseThrow().split(3, 5);
+    apply(new MetadataCommand.SplitCells(larger));
+    ClusterView view = metadata.view();
+    assertThat(IntStream.range(0, 9).map(i -> view.firstGroupOf("a" + i)))
+        .containsExactly(1, 2, 3, 4, 5, 6, 7, 8, 9);
+    assertThat(view.topic("wide").orElseThrow().groupOfPartition())
+        .as("as a topic that is created again")
+        .isEqualTo(Topic.groupsFrom(3, 10, 9));
+    assertThat(view.topic("__consumer_offsets").orElseThrow().groupOfPartition())
+        .containsExactly(1, 2, 3);
+    assertThat(larger.split(2, 6).coordinators()).isEqualTo(3);
+    assertThat(MetadataCodec.decodeView(MetadataCodec.encodeView(view))).isEqualTo(view);
+    apply(new MetadataCommand.SplitCells(larger));
+    assertThat(metadata.view()).isEqualTo(view.at(index));
   }
 }

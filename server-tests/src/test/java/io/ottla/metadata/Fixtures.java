@@ -24,6 +24,7 @@ final class Fixtures {
         new UUID(number, 1),
         brokers,
         100,
-        false);
+        false,
+        List.of());
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.log.batch.Compression;
+import io.ottla.testkit.Golden;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -41,7 +42,8 @@ class MetadataCodecTest {
         new MetadataCommand.BeginRestore(List.of()),
         new MetadataCommand.FinishRestore(List.of(ID)),
         new MetadataCommand.AbandonRestore(ID),
-        new MetadataCommand.ReplaceQueue("q", Optional.empty(), Optional.empty()));
+        new MetadataCommand.ReplaceQueue("q", Optional.empty(), Optional.empty()),
+        new MetadataCommand.SplitCells(Fixtures.identity(7, 3).split(2, 200)));
   }
 
   @ParameterizedTest
@@ -61,8 +63,11 @@ class MetadataCodecTest {
 
   /** What is in a journal today must be understood by every later version. */
   @Test
-  void bytesAreThoseOfVersionOne() {
-    assertThat(commands().stream().map(MetadataCodecTest::json))
+  void bytesAreThoseOfVersionOne() throws IOException {
+    Golden golden = Golden.named("split-metadata");
+    golden.add("the entry", json(commands().getLast()));
+    golden.verify();
+    assertThat(commands().stream().limit(commands().size() - 1).map(MetadataCodecTest::json))
         .containsExactly(
             """
             {"kind":"initialize_cluster","identity":{"cluster_id":"00000000-0000-0007-0000-000000000000",\

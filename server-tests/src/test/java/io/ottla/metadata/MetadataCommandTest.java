@@ -125,6 +125,7 @@ class MetadataCommandTest {
                     good.offsetsTopicId(),
                     List.of(good.brokers().get(1)),
                     0,
-                    false));
+                    false,
+                    List.of()));
   }
 }

@@ -35,7 +35,6 @@ class KeptCheckpointsTest {
         1024,
         1L << 30,
         checkpointEvery,
-        1,
         1L << 30,
         keptEntries,
         usual.stalledAfter(),

@@ -216,7 +216,6 @@ public final class RoundBenchmark {
         Long.getLong("preallocate", usual.journalPreallocateBytes()),
         usual.checkpointEveryBytes(),
         usual.checkpointEvery(),
-        usual.purgeGapEntries(),
         usual.keepForLaggingBytes(),
         usual.keepForLaggingEntries(),
         usual.stalledAfter(),

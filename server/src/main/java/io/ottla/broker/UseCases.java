@@ -58,6 +58,11 @@ import io.ottla.broker.serve.PermittedDirectory;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.broker.stream.StreamEvents;
+import io.ottla.broker.transact.DescribeTransactions;
+import io.ottla.broker.transact.KafkaTransactions;
+import io.ottla.broker.transact.PublishAndCommit;
+import io.ottla.broker.transact.TransactionCounts;
+import io.ottla.broker.transact.TransactionHomes;
 import io.ottla.broker.webhook.TargetConnection;
 import io.ottla.broker.webhook.TargetRules;
 import io.ottla.broker.webhook.Webhooks;
@@ -91,6 +96,7 @@ public final class UseCases implements AutoCloseable {
   private final StreamEvents stream;
   private final CommitOffsets commit;
   private final Webhooks webhooks;
+  private final TransactionHomes transactions;
   private final Clusters clusters;
   private final Topics topics;
   private final TrimTopic trimTopic;
@@ -117,6 +123,7 @@ public final class UseCases implements AutoCloseable {
     stream = new StreamEvents(deployment, coordinators, batches);
     commit = new CommitOffsets(deployment, coordinators);
     webhooks = new Webhooks(deployment, takeEvents, targets);
+    transactions = new TransactionHomes(deployment, producerIds);
     clusters = new Clusters(deployment);
     topics = new Topics(deployment);
     trimTopic = new TrimTopic(deployment);
@@ -151,6 +158,7 @@ public final class UseCases implements AutoCloseable {
             targets);
     all.activity.start();
     all.webhooks.start();
+    all.transactions.start();
     return all;
   }
 
@@ -265,6 +273,23 @@ public final class UseCases implements AutoCloseable {
     return new RegisterProducer(seen(caller, PRODUCE));
   }
 
+  public PublishAndCommit publishAndCommit(Rights caller) {
+    return new PublishAndCommit(
+        seen(caller, PRODUCE), produceEvents(caller), commitOffsets(caller), transactions);
+  }
+
+  public KafkaTransactions kafkaTransactions(Rights caller) {
+    return new KafkaTransactions(caller, transactions);
+  }
+
+  public DescribeTransactions describeTransactions(Rights caller) {
+    return new DescribeTransactions(seen(caller, DESCRIBE));
+  }
+
+  public TransactionCounts transactionCounts() {
+    return transactions.counts();
+  }
+
   public FetchEvents fetchEvents(Rights caller) {
     return new FetchEvents(seen(caller, CONSUME), batches);
   }
@@ -341,6 +366,7 @@ public final class UseCases implements AutoCloseable {
   @Override
   public void close() {
     webhooks.close();
+    transactions.close();
     activity.close();
     lagTimes.close();
     coordinators.close();

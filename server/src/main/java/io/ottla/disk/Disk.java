@@ -45,6 +45,21 @@ public interface Disk {
    */
   void rename(Path from, Path to) throws IOException;
 
+  /**
+   * Gives a file that never changes again a second name, which must be free. The file must be
+   * durable. A disk without hard links makes a durable copy.
+   */
+  default void link(Path existing, Path name) throws IOException {
+    try (DiskFile from = open(existing, OpenMode.READ);
+        DiskFile to = open(name, OpenMode.CREATE)) {
+      ByteBuffer piece = ByteBuffer.allocate(1 << 20);
+      for (long at = 0; from.read(piece.clear(), at) > 0; at += piece.limit()) {
+        to.write(piece.flip(), at);
+      }
+      to.force();
+    }
+  }
+
   /** Deletes a file or an empty directory; does nothing if it is missing. */
   void delete(Path path) throws IOException;
 

@@ -64,6 +64,15 @@ public final class SystemDisk implements Disk {
   }
 
   @Override
+  public void link(Path existing, Path name) throws IOException {
+    try {
+      Files.createLink(name, existing);
+    } catch (UnsupportedOperationException | FileSystemException e) {
+      Disk.super.link(existing, name); // or fails for the same reason
+    }
+  }
+
+  @Override
   public void delete(Path path) throws IOException {
     Files.deleteIfExists(path);
   }

@@ -245,12 +245,18 @@ public final class ConsumerCoordinator {
 
   /** Commits a member's offsets in partitions that it owns. */
   public Decision<ClassicReply<Acknowledged>> commit(ClassicRequest.Commit request, long nowMs) {
+    return commit(request, request.offsets().keySet(), nowMs);
+  }
+
+  /** Commits if the member owns these partitions. */
+  Decision<ClassicReply<Acknowledged>> commit(
+      ClassicRequest.Commit request, Set<TopicPartition> partitions, long nowMs) {
     Draft draft = groups.draft(request.group());
     Optional<Member> member = draft.group().member(request.caller().memberId());
     if (member.isEmpty()) {
       return refused(ClassicRefusal.UNKNOWN_MEMBER);
     }
-    for (TopicPartition partition : request.offsets().keySet()) {
+    for (TopicPartition partition : partitions) {
       Ownership owned = member.get().owned().get(partition);
       if (owned == null || request.generation() < owned.epoch()) {
         return refused(ClassicRefusal.STALE_EPOCH); // perhaps of an earlier ownership

@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.Stream;
 
@@ -62,6 +63,17 @@ public final class Coordinators {
     return consumer.isInUse(request.group()) && request.generation() >= 0
         ? consumer.commit(request, nowMs)
         : classic.commit(request, topics, nowMs);
+  }
+
+  /** Answers as {@link #commit} would, but commits no offset. */
+  public Decision<ClassicReply<Acknowledged>> mayCommit(
+      ClassicRequest.Commit request, ExistingTopics topics, long nowMs) {
+    var empty =
+        new ClassicRequest.Commit(
+            request.group(), request.caller(), request.generation(), new TreeMap<>());
+    return consumer.isInUse(request.group()) && request.generation() >= 0
+        ? consumer.commit(empty, request.offsets().keySet(), nowMs)
+        : classic.commit(empty, topics, nowMs);
   }
 
   /**

@@ -1,7 +1,9 @@
 package io.ottla.log;
 
 import io.ottla.disk.Disk;
+import io.ottla.log.LogTransactions.TransactionRange;
 import io.ottla.log.segment.EpochHistory.EpochStart;
+import io.ottla.log.segment.LogFile;
 import io.ottla.log.segment.SegmentNames;
 import io.ottla.log.segment.SegmentSummary;
 import java.io.DataInput;
@@ -15,10 +17,11 @@ import java.util.List;
  * The state of a log at one moment, sufficient to cut its files back to that state. Immutable.
  *
  * <pre>{@code
- * byte version (2) | long startOffset | long endOffset
+ * byte version (2, or 3) | long startOffset | long endOffset
  * int segments, each: long baseOffset, sizeBytes, lastAppendTimeMs, maxTimestampMs, firstAppendTimeMs
  *                     | int compactions, from version 2 on
  * int epochs, each: int epoch | long startOffset
+ * int transactions, each: long producerId, firstOffset, endOffset     only in version 3
  * }</pre>
  *
  * <p>These bytes carry no checksum: the checkpoint file around them does.
@@ -27,10 +30,21 @@ import java.util.List;
  * @param endOffset the offset that the next record gets
  * @param segments in the order of their offsets, at least one; the last one is the active one
  * @param epochs the leader epochs that appended the log's records, in order
+ * @param transactions the open and the aborted ones; without any, version 2 is written
  */
 public record LogCheckpoint(
-    long startOffset, long endOffset, List<SegmentSummary> segments, List<EpochStart> epochs) {
+    long startOffset,
+    long endOffset,
+    List<SegmentSummary> segments,
+    List<EpochStart> epochs,
+    List<TransactionRange> transactions) {
   private static final int VERSION = 2;
+  private static final int WITH_TRANSACTIONS = 3;
+
+  public LogCheckpoint(
+      long startOffset, long endOffset, List<SegmentSummary> segments, List<EpochStart> epochs) {
+    this(startOffset, endOffset, segments, epochs, List.of());
+  }
 
   public LogCheckpoint {
     segments = List.copyOf(segments);
@@ -61,8 +75,44 @@ public record LogCheckpoint(
     return true;
   }
 
+  /**
+   * Gives the files of all records second names in another directory, from which the log can then
+   * be restored, too.
+   *
+   * @return the files that this checkpoint names
+   * @throws IllegalStateException unless the active segment is empty
+   */
+  public List<LogFile> linkInto(Disk disk, Path directory, Path other) throws IOException {
+    if (segments.getLast().sizeBytes() > 0) {
+      throw new IllegalStateException("two logs must not share an active segment: " + directory);
+    }
+    for (SegmentSummary closed : segments.subList(0, segments.size() - 1)) {
+      for (String suffix :
+          List.of(SegmentNames.LOG, SegmentNames.OFFSET_INDEX, SegmentNames.TIME_INDEX)) {
+        String name = SegmentNames.name(closed, suffix);
+        if (suffix.equals(SegmentNames.LOG) || disk.exists(directory.resolve(name))) {
+          disk.link(directory.resolve(name), other.resolve(name));
+        }
+      }
+    }
+    disk.open(
+            other.resolve(SegmentNames.name(segments.getLast(), SegmentNames.LOG)),
+            Disk.OpenMode.CREATE)
+        .close();
+    return files();
+  }
+
+  List<LogFile> files() {
+    return segments.stream()
+        .map(
+            segment ->
+                new LogFile(
+                    Path.of(SegmentNames.name(segment, SegmentNames.LOG)), segment.sizeBytes()))
+        .toList();
+  }
+
   public void writeTo(DataOutput out) throws IOException {
-    out.writeByte(VERSION);
+    out.writeByte(transactions.isEmpty() ? VERSION : WITH_TRANSACTIONS);
     out.writeLong(startOffset);
     out.writeLong(endOffset);
     out.writeInt(segments.size());
@@ -79,11 +129,19 @@ public record LogCheckpoint(
       out.writeInt(epoch.epoch());
       out.writeLong(epoch.startOffset());
     }
+    if (!transactions.isEmpty()) {
+      out.writeInt(transactions.size());
+    }
+    for (TransactionRange range : transactions) {
+      out.writeLong(range.producerId());
+      out.writeLong(range.firstOffset());
+      out.writeLong(range.endOffset());
+    }
   }
 
   public static LogCheckpoint readFrom(DataInput in) throws IOException {
     int version = in.readUnsignedByte();
-    if (version != VERSION) {
+    if (version != VERSION && version != WITH_TRANSACTIONS) {
       throw new IOException("log checkpoint of unknown version " + version);
     }
     long startOffset = in.readLong();
@@ -98,7 +156,11 @@ public record LogCheckpoint(
     for (int i = 0; i < epochCount; i++) {
       epochs.add(new EpochStart(in.readInt(), in.readLong()));
     }
-    return new LogCheckpoint(startOffset, endOffset, segments, epochs);
+    List<TransactionRange> transactions = new ArrayList<>();
+    for (int left = version == VERSION ? 0 : in.readInt(); left > 0; left--) {
+      transactions.add(new TransactionRange(in.readLong(), in.readLong(), in.readLong()));
+    }
+    return new LogCheckpoint(startOffset, endOffset, segments, epochs, transactions);
   }
 
   private static SegmentSummary readSegment(DataInput in) throws IOException {

@@ -1,7 +1,9 @@
 package io.ottla.log;
 
 import io.ottla.log.batch.BatchFormat;
+import io.ottla.log.batch.BatchPatch;
 import io.ottla.log.batch.CorruptBatchException;
+import io.ottla.log.batch.RecordBatch;
 import io.ottla.log.segment.ReadResult;
 import io.ottla.log.segment.ReadTarget;
 import io.ottla.log.segment.Segment;
@@ -10,6 +12,7 @@ import io.ottla.log.segment.SegmentSizes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.function.Predicate;
 
 /** Reads the batches of a partition's log. Thread-safe. */
 public final class LogReader {
@@ -57,6 +60,26 @@ public final class LogReader {
         // The segment was trimmed or compacted meanwhile: look it up again.
       }
     }
+  }
+
+  /**
+   * Reads like {@link #read}, but only up to the stable end, which is the result's end. Aborted
+   * batches have no records.
+   */
+  public ReadResult readCommitted(long offset, int maxBytes, ReadTarget target) throws IOException {
+    long stable = log.stableOffset();
+    boolean hasAborted = log.transactions().abortedCount() > 0;
+    Predicate<RecordBatch> isAborted = log.transactions().abortedBatches();
+    if (offset >= stable && offset <= log.endOffset()) {
+      return new ReadResult.Batches(NOTHING, stable);
+    }
+    ReadResult read = read(offset, maxBytes, target);
+    if (!(read instanceof ReadResult.Batches(ByteBuffer all, long end))) {
+      return read;
+    }
+    ByteBuffer decided = end == stable ? all : published(all, stable);
+    return new ReadResult.Batches(
+        hasAborted ? BatchPatch.blanked(decided, isAborted) : decided, stable);
   }
 
   /**

@@ -11,7 +11,6 @@ import io.ottla.log.segment.OpenFiles;
 import io.ottla.log.segment.ReadResult;
 import io.ottla.log.segment.ReadTarget;
 import io.ottla.log.segment.Segment;
-import io.ottla.log.segment.SegmentNames;
 import io.ottla.log.segment.SegmentSummary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -33,10 +32,10 @@ import java.util.Optional;
  * <h2>Always true</h2>
  *
  * The bytes of the segments' {@code .log} files depend only on the calls of {@link #append}, {@link
- * #trimFront}, {@link #compact} and {@link #configure}. Replicas that make the same calls hold the
- * same files. The last segment is the active one; every other is closed and not empty. Each segment
- * begins where the one before it ends. Trimmed and compacted files keep their names until {@link
- * LogCapture#removeDoomed}, since an older checkpoint still names them.
+ * #trimFront}, {@link #compact}, {@link #closeSegment} and {@link #configure}. Replicas that make
+ * the same calls hold the same files. The last segment is the active one; every other is closed and
+ * not empty. Each segment begins where the one before it ends. Trimmed and compacted files keep
+ * their names until {@link LogCapture#removeDoomed}, since an older checkpoint still names them.
  *
  * <h2>Threads</h2>
  *
@@ -57,6 +56,7 @@ public final class PartitionLog implements AutoCloseable {
   private final OpenFiles openFiles;
   private final LogRepair repair =
       new LogRepair(() -> this.segments, this::presentSegments, this::judge);
+  private final LogTransactions transactions = new LogTransactions();
   private LogConfig config;
   private boolean failed;
 
@@ -114,6 +114,7 @@ public final class PartitionLog implements AutoCloseable {
     log.epochs = new EpochHistory(checkpoint.epochs());
     log.startOffset = checkpoint.startOffset();
     log.endOffset = checkpoint.endOffset();
+    log.transactions.restore(checkpoint.transactions());
     return log;
   }
 
@@ -161,8 +162,9 @@ public final class PartitionLog implements AutoCloseable {
     }
     startOffset = newStartOffset;
     epochs = epochs.trimmedTo(newStartOffset);
-    if (newStartOffset == endOffset && segments.getLast().summary().sizeBytes() > 0) {
-      roll();
+    transactions.forget(0, newStartOffset);
+    if (newStartOffset == endOffset) {
+      closeSegment();
     }
     List<Segment> remaining = segments;
     int first = 0;
@@ -181,8 +183,8 @@ public final class PartitionLog implements AutoCloseable {
    * Rewrites a run of closed segments as one, which holds only the records that stay, at their
    * offsets. The result has new files; {@link LogCapture#removeDoomed} removes the old ones.
    *
-   * @return false if there is no such run, or if one file cannot hold the remaining records; the
-   *     log is unchanged then
+   * @return false if there is no such run below the stable end, or if one file cannot hold the
+   *     remaining records; the log is unchanged then
    * @throws CorruptBatchException if the run holds a damaged batch that cannot be repaired. This
    *     replica must then stop, since replicas with whole bytes have compacted the run
    */
@@ -193,6 +195,7 @@ public final class PartitionLog implements AutoCloseable {
     int behind = indexOf(current, compaction.nextOffset());
     if (first < 0
         || behind <= first
+        || compaction.nextOffset() > stableOffset()
         || compaction.nextOffset() - compaction.firstBaseOffset() > Integer.MAX_VALUE) {
       return false;
     }
@@ -207,6 +210,7 @@ public final class PartitionLog implements AutoCloseable {
     shorter.subList(first, behind).clear();
     shorter.add(first, compacted.get());
     segments = List.copyOf(shorter);
+    transactions.forget(compaction.firstBaseOffset(), compaction.nextOffset());
     synchronized (doomed) {
       doomed.addAll(run);
     }
@@ -225,7 +229,8 @@ public final class PartitionLog implements AutoCloseable {
             config.indexIntervalBytes());
     namesVersion++;
     try {
-      SegmentRewriter rewriter = new SegmentRewriter(target, compaction, repair);
+      SegmentRewriter rewriter =
+          new SegmentRewriter(target, compaction, repair, transactions.abortedBatches());
       if (!rewriter.rewrite(run)) {
         target.remove();
         return Optional.empty();
@@ -242,6 +247,15 @@ public final class PartitionLog implements AutoCloseable {
     return Optional.of(target);
   }
 
+  /**
+   * Closes the active segment, unless it is empty. All records are then in files that never change.
+   */
+  public void closeSegment() throws IOException {
+    if (segments.getLast().summary().sizeBytes() > 0) {
+      roll();
+    }
+  }
+
   /** Replaces the configuration; existing files stay as they are. */
   public void configure(LogConfig newConfig) {
     config = newConfig;
@@ -255,6 +269,16 @@ public final class PartitionLog implements AutoCloseable {
   /** The offset that the next record gets. */
   public long endOffset() {
     return endOffset;
+  }
+
+  /** The stable end: the first offset of an open transaction, or else the end. It only grows. */
+  public long stableOffset() {
+    long end = endOffset; // first, as a transaction is opened before the end moves
+    return Math.max(startOffset, Math.min(end, transactions.firstOpenOffset()));
+  }
+
+  public LogTransactions transactions() {
+    return transactions;
   }
 
   /** The first offset of the active segment. Compaction leaves alone what is there or behind it. */
@@ -351,7 +375,8 @@ public final class PartitionLog implements AutoCloseable {
       removable = List.copyOf(doomed);
     }
     LogCheckpoint checkpoint =
-        new LogCheckpoint(startOffset, endOffset, summaries, epochs.epochs());
+        new LogCheckpoint(
+            startOffset, endOffset, summaries, epochs.epochs(), transactions.ranges());
     return new CapturedLog(this, disk, checkpoint, unforced, removable, namesVersion);
   }
 
@@ -454,12 +479,7 @@ public final class PartitionLog implements AutoCloseable {
 
     @Override
     public List<LogFile> files() {
-      return checkpoint.segments().stream()
-          .map(
-              segment ->
-                  new LogFile(
-                      Path.of(SegmentNames.name(segment, SegmentNames.LOG)), segment.sizeBytes()))
-          .toList();
+      return checkpoint.files();
     }
 
     @Override

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
 
 /**
  * Writes the remaining records of a run of closed segments into a new segment. The apply thread
@@ -26,8 +27,8 @@ import java.util.Objects;
  * belongs to a whole batch, so batches with different ones stay apart. Where an epoch has no record
  * left, a batch without records covers its offsets. Records below the log's start are removed
  * without being read. A large batch that loses no record is copied unchanged. Other batches lose
- * the producer fields of their headers, which nobody reads from files. They would also lose their
- * part in a transaction, so no such batch may come here.
+ * the producer fields of their headers, which nobody reads from files. So aborted batches are
+ * always left out, whatever the compaction says.
  *
  * <p>The written bytes depend only on the segments, the compaction, the epochs, the log's start and
  * the codecs' versions.
@@ -45,6 +46,7 @@ final class SegmentRewriter {
   private final KeptOffsets.OffsetScan kept;
   private final RecordBatchBuilder builder;
   private final LogRepair repair;
+  private final Predicate<RecordBatch> isAborted;
   private final EpochHistory epochs;
   private final long startOffset;
 
@@ -56,7 +58,9 @@ final class SegmentRewriter {
   /** The time of appending of the records in the batch that is being built. */
   private long batchAppendTimeMs = RecordBatch.OWN_TIMES;
 
-  SegmentRewriter(Segment target, Compaction compaction, LogRepair repair) {
+  SegmentRewriter(
+      Segment target, Compaction compaction, LogRepair repair, Predicate<RecordBatch> isAborted) {
+    this.isAborted = isAborted;
     BatchJudge judge = repair.judgeNow();
     this.target = target;
     this.repair = repair;
@@ -104,12 +108,13 @@ final class SegmentRewriter {
 
   private void take(RecordBatch batch, int epoch) throws IOException {
     long baseOffset = batch.baseOffset();
-    if (batch.isControl() || batch.isTransactional()) {
-      throw new IllegalStateException("a compaction would lose a transaction at " + baseOffset);
-    }
+
     if (epoch != batchEpoch) {
       flush(baseOffset);
       batchEpoch = epoch;
+    }
+    if (isAborted.test(batch)) {
+      return;
     }
     if (batch.sizeBytes() >= COPY_FROM_BYTES
         && baseOffset >= startOffset

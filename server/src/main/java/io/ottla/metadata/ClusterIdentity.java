@@ -3,12 +3,15 @@ package io.ottla.metadata;
 import com.fasterxml.jackson.annotation.JacksonInject;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.OptBoolean;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
- * The fixed properties of a cluster, from its creation to its deletion. Immutable.
+ * The properties of a cluster. They are fixed, except that a split of its cells adds brokers.
+ * Immutable.
  *
  * @param number the cluster's number in the deployment, never reused; the upper half of every id
  *     that the cluster gives
@@ -19,6 +22,7 @@ import java.util.UUID;
  * @param offsetsTopicId the topic id of {@link Names#CONSUMER_OFFSETS}
  * @param brokers all brokers: broker k is element k - 1; there is one data group for each
  * @param inCells whether there are more than three brokers, and they form cells and not a ring
+ * @param formerSizes the number of brokers before each split, the first one first
  */
 public record ClusterIdentity(
     UUID clusterId,
@@ -32,7 +36,10 @@ public record ClusterIdentity(
     long createdAtMs,
     @JacksonInject(value = "false", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_DEFAULT)
-        boolean inCells) {
+        boolean inCells,
+    @JacksonInject(value = "none", useInput = OptBoolean.TRUE)
+        @JsonInclude(JsonInclude.Include.NON_EMPTY)
+        List<Integer> formerSizes) {
   /** The most brokers a cluster may have. */
   public static final int MAX_BROKERS = 99;
 
@@ -50,6 +57,7 @@ public record ClusterIdentity(
     Arguments.check("default partitions", defaultPartitions, 1, Topic.MAX_PARTITIONS);
     Arguments.checkRetentionHours(retentionHours);
     brokers = List.copyOf(brokers);
+    formerSizes = List.copyOf(formerSizes);
     Arguments.check(
         "number of brokers", brokers.size(), 1, inCells ? MAX_BROKERS : MAX_RING_BROKERS);
     if (!Names.isClusterName(name)) {
@@ -74,7 +82,48 @@ public record ClusterIdentity(
         offsetsTopicId,
         brokers,
         createdAtMs,
-        inCells);
+        inCells,
+        formerSizes);
+  }
+
+  /** Returns the cluster after each of its cells has become {@code factor} cells. */
+  public ClusterIdentity split(int factor, long nowMs) {
+    List<BrokerIdentity> more = new ArrayList<>(brokers);
+    while (more.size() < factor * brokers.size()) {
+      BrokerIdentity parent = brokers.get(more.size() % brokers.size());
+      more.add(new BrokerIdentity(more.size() + 1, parent.host(), parent.port(), nowMs));
+    }
+    List<Integer> sizes = Stream.concat(formerSizes.stream(), Stream.of(brokers.size())).toList();
+    return new ClusterIdentity(
+        clusterId,
+        number,
+        name,
+        logDirectory,
+        defaultPartitions,
+        retentionHours,
+        offsetsTopicId,
+        more,
+        createdAtMs,
+        true,
+        sizes);
+  }
+
+  /** Returns the number of brokers and data groups before the last split; 0 if there was none. */
+  public int parents() {
+    return formerSizes.isEmpty() ? 0 : formerSizes.getLast();
+  }
+
+  /**
+   * Returns the broker or data group from which the last split has made this one. One that was
+   * there before is its own parent.
+   */
+  public int parentOf(int child) {
+    return 1 + (child - 1) % parents();
+  }
+
+  /** Returns the number of data groups that coordinate consumer groups. It never changes. */
+  public int coordinators() {
+    return formerSizes.isEmpty() ? brokers.size() : formerSizes.getFirst();
   }
 
   /** Returns the number of data groups: one for each broker. */

@@ -111,6 +111,7 @@ public final class ClusterMetadata implements ReplicatedState {
     ClusterIdentity identity = view.identity().get();
     return switch (command) {
       case InitializeCluster initialize -> initialize(view, initialize.identity(), nowMs);
+      case MetadataCommand.SplitCells split -> split(view, identity, split.identity());
       case CreateTopic create -> createTopic(view, identity, create, nowMs);
       case AlterTopic alter -> alterTopic(view, identity, alter);
       case DeleteTopic delete -> deleteTopic(view, delete);
@@ -156,6 +157,36 @@ public final class ClusterMetadata implements ReplicatedState {
             nowMs);
     return new Transition(
         view.with(identity).with(offsets), new MetadataResult.Initialized(identity));
+  }
+
+  /**
+   * A topic whose partitions took turns among the old groups takes turns among all groups
+   * afterwards. So a topic that is created again finds each partition in its former group, or in a
+   * child of that.
+   */
+  private static Transition split(
+      ClusterView view, ClusterIdentity before, ClusterIdentity larger) {
+    int parents = before.dataGroups();
+    if (larger.parents() != parents) {
+      return new Transition(view, new MetadataResult.Initialized(before));
+    }
+    ClusterView after = view.with(larger);
+    int factor = larger.dataGroups() / parents;
+    int[] dealt = new int[parents + 1];
+    for (Topic topic : view.topics().stream().filter(one -> !one.internal()).toList()) {
+      int first = topic.groupOfPartition().getFirst();
+      int firstTurn = dealt[first];
+      List<Integer> groups = new ArrayList<>();
+      for (int parent : topic.groupOfPartition()) {
+        int turn = firstTurn + (first - 1 + groups.size()) / parents;
+        groups.add(parent + parents * (turn % factor));
+        dealt[parent]++;
+      }
+      after =
+          after.with(
+              new Topic(topic.id(), topic.name(), groups, topic.config(), topic.createdAtMs()));
+    }
+    return new Transition(after, new MetadataResult.Initialized(larger));
   }
 
   private static Transition createTopic(

@@ -33,6 +33,7 @@ import java.util.UUID;
   @JsonSubTypes.Type(name = "abandon_restore", value = MetadataCommand.AbandonRestore.class),
   @JsonSubTypes.Type(name = "put_topics", value = MetadataCommand.PutTopics.class),
   @JsonSubTypes.Type(name = "replace_queue", value = MetadataCommand.ReplaceQueue.class),
+  @JsonSubTypes.Type(name = "split_cells", value = MetadataCommand.SplitCells.class),
   @JsonSubTypes.Type(name = "skip_ids", value = MetadataCommand.SkipIds.class)
 })
 public sealed interface MetadataCommand {
@@ -218,4 +219,10 @@ public sealed interface MetadataCommand {
    */
   record ReplaceQueue(String name, Optional<Queue> before, Optional<Queue> after)
       implements MetadataCommand {}
+
+  /**
+   * Gives the cluster its identity after the next split, and deals the partitions of each data
+   * group among it and its children. Repeating it is harmless.
+   */
+  record SplitCells(ClusterIdentity identity) implements MetadataCommand {}
 }

@@ -286,6 +286,18 @@ public final class RaftBroker implements AutoCloseable {
     }
   }
 
+  /**
+   * Makes sure that no start of a group's replica applies this entry or an earlier one again. The
+   * entry must be applied.
+   */
+  public void neverReplay(int group, long index) throws IOException {
+    HostedReplica found = hosted.get(group);
+    if (found == null) {
+      throw new IOException("group " + group + " is being rebuilt");
+    }
+    changeCheckpoints(() -> found.checkpoints().takeBoth(index));
+  }
+
   void changeCheckpoints(Chores.Chore change) throws IOException {
     checkpointing(
         () -> {

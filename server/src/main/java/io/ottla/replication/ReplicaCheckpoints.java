@@ -136,6 +136,16 @@ final class ReplicaCheckpoints {
     take(false);
   }
 
+  /** Takes checkpoints until both that are kept include this entry, which must be applied. */
+  void takeBoth(long index) throws IOException {
+    for (int i = 0; i < 2 && older < index; i++) {
+      take(true);
+    }
+    if (older < index) {
+      throw new LostReplicaException("entry " + index + " is not applied");
+    }
+  }
+
   /**
    * @param again whether to write the newest checkpoint once more if nothing was applied since
    */

@@ -108,6 +108,11 @@ public final class Api implements AutoCloseable {
             .POST(BodyPublishers.ofByteArray(MAPPER.writeValueAsBytes(body))));
   }
 
+  public Reply patch(String path, JsonNode body) throws IOException, InterruptedException {
+    return exchange(
+        request(path).method("PATCH", BodyPublishers.ofByteArray(MAPPER.writeValueAsBytes(body))));
+  }
+
   /** Posts bytes as they are. */
   public Reply post(String path, String contentType, byte[] body)
       throws IOException, InterruptedException {

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Execution(ExecutionMode.CONCURRENT)
 class KafkaToolsIT {
-  /** What a client finds here. All other APIs of Kafka are for transactions and its own servers. */
+  /** What a client finds here. All other APIs of Kafka are for its own servers. */
   private static final List<String> APIS =
       List.of(
           "Produce",
@@ -52,6 +52,12 @@ class KafkaToolsIT {
           "DeleteTopics",
           "DeleteRecords",
           "InitProducerId",
+          "AddPartitionsToTxn",
+          "AddOffsetsToTxn",
+          "EndTxn",
+          "TxnOffsetCommit",
+          "DescribeTransactions",
+          "ListTransactions",
           "OffsetForLeaderEpoch",
           "DescribeAcls",
           "CreateAcls",

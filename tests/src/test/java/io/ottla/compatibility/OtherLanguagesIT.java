@@ -177,13 +177,22 @@ class OtherLanguagesIT {
   }
 
   @Test
-  void librdkafkaIsToldAtOnceThatThereAreNoTransactions() throws IOException, InterruptedException {
-    long startedNanos = System.nanoTime();
-
-    String refused = Judge.python("librdkafka").run("transact", cluster.bootstrapServers());
-
-    assertThat(refused).contains("transactions are not supported yet");
-    assertThat(Duration.ofNanos(System.nanoTime() - startedNanos))
-        .isLessThan(Duration.ofSeconds(20));
+  void librdkafkaCommitsAndAbortsWithTheOlderProtocol() throws IOException, InterruptedException {
+    cluster.createTopic("transacted", 1);
+    Judge.python("librdkafka").run("transact", cluster.bootstrapServers());
+    assertThat(
+            cluster
+                .api()
+                .get("/events?topic=transacted&partition=0&offset=0")
+                .expect(200)
+                .findValuesAsString("value"))
+        .containsExactly("1", "3");
+    assertThat(
+            cluster
+                .api()
+                .get("/offset?group=transacted")
+                .expect(200)
+                .findValuesAsString("committed"))
+        .containsExactly("3");
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.OperatingSystemMXBean;
 import io.ottla.testkit.Api;
+import io.ottla.testkit.LoadPause;
 import io.ottla.testkit.LocalNodes;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
@@ -13,10 +14,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
+import java.util.Random;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Assumptions;
@@ -24,15 +24,15 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /** Deployments of more than three processes. */
 @Timeout(900)
 class MoreNodesIT {
-  /**
-   * A journal is purged by 256 entries. With larger events, the journals would fill small disks.
-   */
-  private static final String FILLER = "x".repeat(100_000);
+
+  private static final String FILLER = "x".repeat(500_000);
 
   private static final Duration LONG = Duration.ofMinutes(3);
 
@@ -54,7 +54,8 @@ class MoreNodesIT {
   @Test
   void fromThreeNodesToSixAndBackNothingIsLostDoubledOrOutOfOrder() throws Exception {
     nodes = LocalNodes.start(List.of(command(1), command(2), command(3)), LONG);
-    try (NumberedLoad load = new NumberedLoad(nodes)) {
+    try (NumberedLoad load = new NumberedLoad(nodes, 9)) {
+      fill(load, 9);
       awaitBalance(load, 3);
       nodes.add(command(4));
       awaitBalance(load, 4);
@@ -73,14 +74,131 @@ class MoreNodesIT {
         nodes.node(id).kill();
       }
       awaitBalance(load, 3);
-      System.out.println("events: " + load.finish());
-      assertThat(
-              load.ask(api -> api.get("/cluster/c1/check"))
-                  .expect(200)
-                  .required("equal")
-                  .asBoolean())
-          .isTrue();
+      finish(load);
     }
+  }
+
+  @Test
+  void oneCellBecomesFourOnSixNodes() throws Exception {
+    nodes = LocalNodes.start(List.of(command(1), command(2), command(3)), LONG);
+    try (NumberedLoad load = new NumberedLoad(nodes, 3)) {
+      long eventsEach = fill(load, 12);
+      split(load, 6);
+      awaitBalance(load, 3);
+      for (int id = 4; id <= 6; id++) {
+        nodes.add(command(id));
+      }
+      awaitBalance(load, 6);
+      split(load, 12);
+      awaitBalance(load, 6);
+      finish(load);
+      try (Api api = new Api(nodes.node(6).url(), LONG)) {
+        for (int partition = 0; partition < 12; partition++) {
+          assertThat(read(api, partition)).isEqualTo(eventsEach);
+        }
+      }
+    }
+  }
+
+  /** Kills one node or all, at a random moment of the split. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aSplitThatIsKilledIsFinished(boolean killsAll) throws Exception {
+    long seed = Long.getLong("ottla.seed", System.nanoTime());
+    System.out.println("seed " + seed);
+    Random random = new Random(seed);
+    nodes = LocalNodes.start(List.of(command(1), command(2), command(3)), LONG);
+    try (NumberedLoad load = new NumberedLoad(nodes, 3);
+        var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      awaitBalance(load, 3);
+      Future<?> splitting = threads.submit(() -> split(load, 9));
+      LoadPause.pause(Duration.ofMillis(300 + random.nextInt(1200)));
+      List<Integer> victims = killsAll ? List.of(1, 2, 3) : List.of(1 + random.nextInt(3));
+      for (int id : victims) {
+        nodes.node(id).kill();
+      }
+      if (!killsAll) { // It misses the end, and its new brokers may have to be rebuilt.
+        LoadPause.pause(Duration.ofSeconds(70));
+      }
+      for (Future<?> start :
+          victims.stream()
+              .map(
+                  id ->
+                      threads.submit(
+                          () -> {
+                            nodes.restart(id);
+                            return id;
+                          }))
+              .toList()) {
+        start.get();
+      }
+      splitting.get();
+      awaitBalance(load, 3);
+      finish(load);
+    }
+  }
+
+  private static void split(NumberedLoad load, int brokers) {
+    Awaitility.await()
+        .atMost(LONG)
+        .untilAsserted(
+            () ->
+                assertThat(
+                        load.ask(
+                            api ->
+                                api.patch("/cluster/c1", Api.object().put("num_brokers", brokers))))
+                    .matches(reply -> reply.status() == 200));
+  }
+
+  private void finish(NumberedLoad load) throws Exception {
+    for (int id = 1; id <= nodes.all().size(); id++) {
+      Files.readAllLines(nodes.command(id).log()).stream()
+          .filter(line -> line.contains("broker copied"))
+          .forEach(System.out::println);
+    }
+    System.out.println("events: " + load.finish());
+    assertThat(
+            load.ask(api -> api.get("/cluster/c1/check?topic=t"))
+                .expect(200)
+                .required("equal")
+                .asBoolean())
+        .isTrue();
+  }
+
+  /**
+   * Gives the brokers something to carry: {@code -Dottla.megabytes} in all. Returns the number of
+   * events in each partition.
+   */
+  private long fill(NumberedLoad load, int partitions) throws Exception {
+    try (Api api = new Api(nodes.node(1).url(), LONG)) {
+      long eventsEach =
+          fill(api, partitions, Integer.getInteger("ottla.megabytes", 300) * 1_000_000L);
+      System.out.printf("filled, longest ack %d ms%n", load.longestAck().toMillis());
+      return eventsEach;
+    }
+  }
+
+  private static long fill(Api api, int partitions, long bytes) throws Exception {
+    long eventsEach = Math.ceilDiv(bytes, partitions * FILLER.length());
+    api.post(
+            "/topic",
+            Api.object()
+                .put("name", "large")
+                .put("partitions", partitions)
+                .put("compression", "none"))
+        .expect(201);
+    for (int i = 0; i < eventsEach; i++) {
+      for (int partition = 0; partition < partitions; partition++) {
+        api.post(
+                "/events",
+                Api.object()
+                    .put("topic", "large")
+                    .put("partition", partition)
+                    .put("value", i + FILLER))
+            .expect(201);
+      }
+    }
+    return eventsEach;
   }
 
   /**
@@ -95,6 +213,7 @@ class MoreNodesIT {
         .untilAsserted(
             () -> {
               JsonNode all = load.ask(api -> api.get("/node")).expect(200);
+              int brokers = all.findValues("whole").size();
               assertThat(all.required("moves")).isEmpty();
               assertThat(all.findValuesAsString("whole")).as("%s", all).containsOnly("true");
               assertThat(
@@ -103,7 +222,8 @@ class MoreNodesIT {
                           .filter(size -> size > 0))
                   .as("%s", all)
                   .hasSize(count)
-                  .allMatch(size -> size <= Math.ceilDiv(9, count) && size >= 9 / count);
+                  .allMatch(
+                      size -> size <= Math.ceilDiv(brokers, count) && size >= brokers / count);
             });
     System.out.printf(
         "%d nodes: balanced after %d ms, longest ack %d ms%n",
@@ -144,21 +264,12 @@ class MoreNodesIT {
               plain.log()));
     }
     nodes = LocalNodes.start(commands, LONG);
-    long eventsEach = Math.ceilDiv(diskBytes * 3 / 2, 6 * FILLER.length());
+
     try (Api api = new Api(nodes.node(5).url(), LONG)) {
       api.post("/cluster", Api.object().put("name", "c1").put("num_brokers", 6)).expect(201);
-      api.post(
-              "/topic",
-              Api.object().put("name", "t").put("partitions", 6).put("compression", "none"))
-          .expect(201);
-      try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-        List<Callable<Long>> partitions =
-            IntStream.range(0, 6)
-                .<Callable<Long>>mapToObj(one -> () -> fillAndRead(api, one, eventsEach))
-                .toList();
-        for (Future<Long> read : threads.invokeAll(partitions)) {
-          assertThat(read.get()).isEqualTo(eventsEach);
-        }
+      long eventsEach = fill(api, 6, diskBytes * 3 / 2);
+      for (int partition = 0; partition < 6; partition++) {
+        assertThat(read(api, partition)).isEqualTo(eventsEach);
       }
       assertThat(api.get("/node").expect(200).findValuesAsString("whole"))
           .hasSize(6)
@@ -166,18 +277,13 @@ class MoreNodesIT {
     }
   }
 
-  /** Publishes numbered events, and returns how many it reads back in their order. */
-  private static long fillAndRead(Api api, int partition, long events)
-      throws IOException, InterruptedException {
-    var event = Api.object().put("topic", "t").put("partition", partition);
-    for (int i = 0; i < events; i++) {
-      api.post("/events", event.put("value", i + FILLER)).expect(201);
-    }
+  /** Returns how many of the large events are there in their order. */
+  private static long read(Api api, int partition) throws IOException, InterruptedException {
     long offset = 0;
     JsonNode page;
     do {
       page =
-          api.get("/events?topic=t&partition=%d&offset=%d".formatted(partition, offset))
+          api.get("/events?topic=large&partition=%d&offset=%d".formatted(partition, offset))
               .expect(200)
               .required("events");
       for (JsonNode one : page) {

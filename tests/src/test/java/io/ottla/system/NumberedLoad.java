@@ -13,6 +13,7 @@ import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +37,12 @@ import tools.jackson.databind.node.ObjectNode;
  */
 final class NumberedLoad implements AutoCloseable {
   private static final int PARTITIONS = 9;
-  private static final int RUN = 10;
+
+  /**
+   * The events of a request, of which there are ten in a second. The default leaves two processors
+   * no time for copying at full pace.
+   */
+  private static final int RUN = Integer.getInteger("ottla.run", 10);
 
   private final LocalNodes nodes;
   private final Map<URI, Api> apis = new ConcurrentHashMap<>();
@@ -55,7 +61,7 @@ final class NumberedLoad implements AutoCloseable {
     Api.Reply at(Api api) throws IOException, InterruptedException;
   }
 
-  NumberedLoad(LocalNodes nodes) throws IOException, InterruptedException {
+  NumberedLoad(LocalNodes nodes, int brokers) throws IOException, InterruptedException {
     this.nodes = nodes;
     target =
         HttpServer.create(
@@ -69,7 +75,7 @@ final class NumberedLoad implements AutoCloseable {
               request.close();
             });
     target.start();
-    create("/cluster", "{'name':'c1','num_brokers':9}");
+    create("/cluster", "{'name':'c1','kafka_port':0,'num_brokers':" + brokers + "}");
     create("/topic", "{'name':'t','partitions':" + PARTITIONS + "}");
     create("/queue", "{'name':'q','topics':['t']}");
     create(
@@ -120,7 +126,12 @@ final class NumberedLoad implements AutoCloseable {
       }
       long begunNanos = System.nanoTime();
       Api.Reply reply = ask(api -> api.post("/events", body));
-      longestAckNanos.accumulateAndGet(System.nanoTime() - begunNanos, Math::max);
+      Duration took = Duration.ofNanos(System.nanoTime() - begunNanos);
+      longestAckNanos.accumulateAndGet(took.toNanos(), Math::max);
+      if (took.toSeconds() >= 2) {
+        System.out.printf(
+            "%s: partition %d took %d ms%n", Instant.now(), partition, took.toMillis());
+      }
       assertThat(reply.status()).as("%s", reply).isIn(200, 201);
       published.addAndGet(RUN);
       LoadPause.pause(Duration.ofMillis(900));

@@ -35,6 +35,7 @@ import picocli.CommandLine.ScopeType;
       TailBench.class,
       IdleBench.class,
       ProducersBench.class,
+      TransactBench.class,
       RestartBench.class,
       NodesBench.class,
       RaceBench.class

@@ -11,6 +11,7 @@ import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.Settings;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -143,7 +144,7 @@ public final class ClusterCommands {
 
   @Command(
       name = "alter",
-      description = "Changes the ports at which Kafka's clients find a cluster.")
+      description = "Gives a cluster more brokers, or other ports for Kafka's clients.")
   static final class ClusterAlter extends AdminCommand {
     @Parameters(
         paramLabel = "NAME",
@@ -151,12 +152,24 @@ public final class ClusterCommands {
         description = "The cluster's name.")
     private String name;
 
-    @Option(
-        names = "--kafka-port",
-        paramLabel = "PORT",
-        required = true,
-        description = "The first of the brokers' ports; 0: any free ones; off: none.")
-    private String kafkaPort;
+    @ArgGroup(multiplicity = "1")
+    private ClusterChange change;
+
+    static final class ClusterChange {
+      @Option(
+          names = "--brokers",
+          paramLabel = "N",
+          description =
+              "A multiple of the present number, so that it can use more nodes. This cannot be"
+                  + " undone.")
+      private @Nullable Integer brokers;
+
+      @Option(
+          names = "--kafka-port",
+          paramLabel = "PORT",
+          description = "The first of the brokers' ports; 0: any free ones; off: none.")
+      private @Nullable String kafkaPort;
+    }
 
     ClusterAlter(Console console) {
       super(console);
@@ -165,7 +178,11 @@ public final class ClusterCommands {
     @Override
     protected int run(OttlaAdmin admin) {
       ClusterDescription cluster =
-          admin.alterCluster(name, Settings.NONE.with("kafka_port", KafkaPort.parse(kafkaPort)));
+          admin.alterCluster(
+              name,
+              change.kafkaPort == null
+                  ? Settings.NONE.with("num_brokers", change.brokers)
+                  : Settings.NONE.with("kafka_port", KafkaPort.parse(change.kafkaPort)));
       if (json()) {
         console().line(cluster.json());
       } else {

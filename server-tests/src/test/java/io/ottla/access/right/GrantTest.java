@@ -39,8 +39,7 @@ class GrantTest {
     "produce:, a pattern is a name",
     "produce:a*b, a pattern is a name",
     "produce:/orders, a pattern is a name",
-    "consume:orders@, a pattern is a name",
-    "produce:orders@billing, needs no group"
+    "consume:orders@, a pattern is a name"
   })
   void whatIsNoGrantIsRefusedWithTheReason(String text, String reason) {
     assertThatThrownBy(() -> Grant.parse(text))
@@ -99,5 +98,13 @@ class GrantTest {
     assertThat(Rights.parse("produce:*").allowEverywhere(Action.DESCRIBE))
         .as("who only appends does not see consumer groups")
         .isFalse();
+  }
+
+  @Test
+  void aGrantToProduceLimitsTransactionalIds() {
+    Rights rights = Rights.parse("produce:c1/orders@shop-* consume:orders@billing");
+    assertThat(rights.allowTransactionalId("c1", "shop-1")).isTrue();
+    assertThat(rights.allowTransactionalId("c2", "shop-1")).isFalse();
+    assertThat(rights.allowTransactionalId("c1", "billing")).isFalse();
   }
 }

@@ -441,7 +441,11 @@ class AccumulatorTest {
           }
           case NotAppended notAppended ->
               assertThat(log).as("seed %d", seed).doesNotContainAnyElementsOf(one.values());
-          case Outcome.Known _, Outcome.ByIds _, Outcome.Worked _, Outcome.Repeated _ ->
+          case Outcome.Known _,
+              Outcome.ByIds _,
+              Outcome.Worked _,
+              Outcome.Ruled _,
+              Outcome.Repeated _ ->
               throw new AssertionError("nothing was claimed");
           case Unknown unknown -> {}
         }

@@ -3,6 +3,7 @@ package io.ottla.broker.coordinate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.broker.coordinate.DecidedRound.DecidedRecords;
+import io.ottla.broker.transaction.TransactionChange.Promise;
 import io.ottla.groups.state.CommittedOffset;
 import io.ottla.groups.state.GroupRecord;
 import io.ottla.groups.state.TopicPartition;
@@ -21,9 +22,9 @@ class DecidedRecordsTest {
     assertThat(pieces).hasSize(1);
     assertThat(pieces.getFirst().events()).hasSize(30);
     DecidedRound round = new DecidedRound();
-    assertThat(round.hasRoomFor(pieces.getFirst())).isTrue();
-    round.add(DecidedRecords.of(commits("h", 2)).getFirst());
-    assertThat(round.hasRoomFor(pieces.getFirst())).isFalse();
+    assertThat(round.hasRoomFor(pieces.getFirst(), Promise.NOTHING)).isTrue();
+    round.add(DecidedRecords.of(commits("h", 2)).getFirst(), Promise.NOTHING);
+    assertThat(round.hasRoomFor(pieces.getFirst(), Promise.NOTHING)).isFalse();
   }
 
   @Test

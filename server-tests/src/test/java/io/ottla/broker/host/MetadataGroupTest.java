@@ -42,7 +42,8 @@ class MetadataGroupTest {
           new UUID(2, 2),
           List.of(new BrokerIdentity(1, "127.0.0.1", 8080, 0)),
           0,
-          false);
+          false,
+          List.of());
 
   /**
    * A time limit that tests wait out. Their first attempt must begin within it, also on a busy

@@ -93,7 +93,6 @@ public final class TestDeployment implements AutoCloseable {
                 4 * 1024,
                 1L << 30,
                 Duration.ofHours(1),
-                1,
                 1L << 30,
                 10_000,
                 usual.stalledAfter(),

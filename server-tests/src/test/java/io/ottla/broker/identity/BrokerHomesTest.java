@@ -58,7 +58,8 @@ class BrokerHomesTest {
     for (int id = 1; id <= brokers; id++) {
       list.add(new BrokerIdentity(id, "127.0.0.1", 8080, 0));
     }
-    return new ClusterIdentity(CLUSTER, 0, "c1", "c1", 3, 168, new UUID(2, 2), list, 0, false);
+    return new ClusterIdentity(
+        CLUSTER, 0, "c1", "c1", 3, 168, new UUID(2, 2), list, 0, false, List.of());
   }
 
   private static List<GroupSpec> groups(int brokers) {

@@ -54,7 +54,8 @@ class IdentityFormatsTest {
         SealedJson.VERSION,
         7,
         ClusterFile.ClusterStage.READY,
-        new ClusterIdentity(id(2), 1, "c1", "logs/c1", 3, 168, id(3), brokers, 100, false),
+        new ClusterIdentity(
+            id(2), 1, "c1", "logs/c1", 3, 168, id(3), brokers, 100, false, List.of()),
         List.of(new Home(1, id(4), 8, false, "/data", Optional.empty())),
         9092,
         Optional.of(new ClusterFile.Recovered(true, 1_000)));

@@ -12,8 +12,10 @@ import io.ottla.broker.place.HomeNode;
 import io.ottla.broker.place.Move;
 import io.ottla.broker.place.Topology;
 import io.ottla.broker.place.TopologyChange;
+import io.ottla.broker.store.StoreSeeds;
 import io.ottla.broker.time.GuardedClock;
 import io.ottla.broker.time.GuardedClock.TimeSource;
+import io.ottla.disk.Disk;
 import io.ottla.disk.ForgetfulDisk;
 import io.ottla.metadata.ClusterIdentity;
 import java.io.IOException;
@@ -42,7 +44,7 @@ class MoveModelTest {
   private static final Path HOME = Path.of("/data");
   private static final BrokerName NAME = new BrokerName(new UUID(1, 1), 1);
   private static final List<Integer> NODES = List.of(1, 4, 5);
-  private static final ClusterIdentity CLUSTER =
+  static final ClusterIdentity CLUSTER =
       new ClusterIdentity(
           NAME.cluster(),
           0,
@@ -55,7 +57,8 @@ class MoveModelTest {
               .mapToObj(id -> new ClusterIdentity.BrokerIdentity(id, "h", 1, 0))
               .toList(),
           0,
-          false);
+          false,
+          List.of());
 
   private final long seed = Long.getLong("ottla.seed", System.nanoTime());
   private final Random random = new Random(seed);
@@ -102,7 +105,7 @@ class MoveModelTest {
   void aDirectoryThatGoesOnAloneForgetsItsMoves() throws IOException {
     ModelNode node = new ModelNode(1);
     node.homes.leave(1, 17);
-    BrokerHomes alone = node.homes(node.file(), false);
+    BrokerHomes alone = homes(node.disk, file(node.disk), false);
     alone.open();
     assertThat(alone.stay(1)).isEqualTo(new ClusterFile.Stay(0, 0));
   }
@@ -151,6 +154,28 @@ class MoveModelTest {
     }
   }
 
+  static BrokerHomes homes(Disk disk, ClusterFile file, boolean isSpread) {
+    var clock = GuardedClock.start(TimeSource.of(InstantSource.system()), Optional.empty());
+    return new BrokerHomes(
+        new BrokerHomes.Storage(disk, clock, List.of(HOME), isSpread),
+        file,
+        ClusterLayout.groups(file.identity()));
+  }
+
+  static ClusterFile file(Disk disk) throws IOException {
+    return ((ClusterFiles.ClusterCopies.Whole) new ClusterFiles(disk, List.of(HOME)).read("c"))
+        .file();
+  }
+
+  static boolean hasPower(Disk disk) {
+    try {
+      disk.forceDirectory(HOME);
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
   private final class ModelNode implements MoveHost {
     final int id;
     final ForgetfulDisk disk = new ForgetfulDisk();
@@ -165,7 +190,7 @@ class MoveModelTest {
     ModelNode(int id) throws IOException {
       this.id = id;
       disk.createDirectoriesDurably(HOME);
-      homes = homes(ClusterFile.creating(CLUSTER, -1), true);
+      homes = homes(disk, ClusterFile.creating(CLUSTER, -1), true);
       homes.announce();
       homes.create(broker -> broker == id, false);
       homes.ready();
@@ -175,14 +200,6 @@ class MoveModelTest {
       restart();
     }
 
-    BrokerHomes homes(ClusterFile file, boolean isSpread) {
-      var clock = GuardedClock.start(TimeSource.of(InstantSource.system()), Optional.empty());
-      return new BrokerHomes(
-          new BrokerHomes.Storage(disk, clock, List.of(HOME), isSpread),
-          file,
-          ClusterLayout.groups(CLUSTER));
-    }
-
     /** Sometimes the node comes back with an older view, which it should never have. */
     void restart() throws IOException {
       disk.powerCut(random);
@@ -190,7 +207,7 @@ class MoveModelTest {
       isToStart = false;
       offers.clear();
       seen = Math.max(0, seen - (isHostile ? random.nextInt(4) : 0));
-      homes = homes(file(), true);
+      homes = homes(disk, file(disk), true);
       homes.open();
       keeper = new HomeKeeper(CLUSTER, disk, homes, this);
       target = new MoveTarget(CLUSTER, disk, homes, this, () -> false);
@@ -212,23 +229,9 @@ class MoveModelTest {
           ack();
         }
       } catch (IOException e) {
-        if (!hasPower()) {
+        if (!hasPower(disk)) {
           restart();
         }
-      }
-    }
-
-    ClusterFile file() throws IOException {
-      return ((ClusterFiles.ClusterCopies.Whole) new ClusterFiles(disk, List.of(HOME)).read("c"))
-          .file();
-    }
-
-    boolean hasPower() {
-      try {
-        disk.forceDirectory(HOME);
-        return true;
-      } catch (IOException e) {
-        return false;
       }
     }
 
@@ -258,7 +261,7 @@ class MoveModelTest {
 
     @Override
     public Optional<AgreedHomes> agreed() {
-      return Optional.of(new AgreedHomes(seen, log.get(seen)));
+      return Optional.of(new AgreedHomes(seen, CLUSTER, log.get(seen)));
     }
 
     @Override
@@ -291,6 +294,11 @@ class MoveModelTest {
     public Runnable offer(Move move, BrokerOffer offer) {
       offers.put(move.id(), offer);
       return () -> offers.remove(move.id());
+    }
+
+    @Override
+    public StoreSeeds seeds(int broker, int group, int size) {
+      throw new AssertionError("nothing splits");
     }
 
     @Override

@@ -33,7 +33,8 @@ class DeploymentStateTest {
         UUID.randomUUID(),
         List.of(new BrokerIdentity(1, "10.0.0.1", 8080, 7)),
         7,
-        false);
+        false,
+        List.of());
   }
 
   private Result apply(DeploymentCommand command) throws IOException {

@@ -191,7 +191,8 @@ final class GrowingNode {
             UUID.randomUUID(),
             all,
             0,
-            false);
+            false,
+            List.of());
     ClusterFiles files = new ClusterFiles(disk, List.of(HOME));
     DeploymentFiles deployment = DeploymentFiles.open(disk, List.of(HOME), files);
     deployment.takeNumber(Math.max(number, deployment.nextClusterNumber()));

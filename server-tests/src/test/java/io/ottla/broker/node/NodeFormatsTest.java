@@ -44,10 +44,18 @@ class NodeFormatsTest {
           new TopologyChange.RemakeBroker(VOTE, 4, Topology.FOUNDED.cellOf(VOTE)),
           new TopologyChange.RemoveNode(1));
 
+  private static final List<DeploymentCommand> SPLIT =
+      List.of(
+          DeploymentCommand.place(new TopologyChange.RaiseLevel(1)),
+          DeploymentCommand.split(
+              cluster().split(2, 200), new TopologyChange.BeginSplit(CLUSTER, 1, 2)),
+          DeploymentCommand.place(new TopologyChange.NoteSeeds(17, List.of(2))),
+          DeploymentCommand.place(new TopologyChange.FinishSplit(17)));
+
   private static ClusterIdentity cluster() {
     var brokers = List.of(new BrokerIdentity(1, "10.0.0.1", 8080, 100));
     return new ClusterIdentity(
-        CLUSTER, 1, "c1", "logs/c1", 3, 168, new UUID(0, 2), brokers, 100, false);
+        CLUSTER, 1, "c1", "logs/c1", 3, 168, new UUID(0, 2), brokers, 100, false, List.of());
   }
 
   @Test
@@ -78,13 +86,24 @@ class NodeFormatsTest {
         state.restore(Optional.of(state.capture().state()));
       }
     }
+    for (DeploymentCommand command : SPLIT) {
+      ByteBuffer payload = ByteBuffer.wrap(NodeJson.write(command));
+      golden.add("entry " + ++index, payload);
+      assertThat(state.apply(new Entry(index, 1, 1_000, payload)).refusal()).isEmpty();
+      if (command.identity().isPresent()) {
+        golden.add("the state after it", state.capture().state());
+        state.restore(Optional.of(state.capture().state()));
+      }
+    }
     golden.verify();
   }
 
   @Test
   void everyCommandIsAmongThem() {
-    assertThat(CHANGES).hasSameSizeAs(TopologyChange.class.getPermittedSubclasses());
-    assertThat(Stream.concat(COMMANDS.stream(), CHANGES.stream().map(DeploymentCommand::place)))
+    assertThat(
+            Stream.concat(CHANGES.stream(), SPLIT.stream().flatMap(one -> one.change().stream())))
+        .hasSameSizeAs(TopologyChange.class.getPermittedSubclasses());
+    assertThat(Stream.concat(COMMANDS.stream(), SPLIT.stream()))
         .map(DeploymentCommand::kind)
         .containsOnly(DeploymentCommand.CommandKind.values());
   }

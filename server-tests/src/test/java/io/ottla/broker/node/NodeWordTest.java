@@ -2,7 +2,9 @@ package io.ottla.broker.node;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.broker.identity.FormatLevel;
 import io.ottla.broker.identity.NodeFile;
 import io.ottla.broker.identity.NodeStarts;
 import java.io.IOException;
@@ -71,5 +73,18 @@ class NodeWordTest {
     assertThat(NodeAddress.ofUrl("http://my_ottla_1:8080"))
         .isEqualTo(new NodeAddress("my_ottla_1", 8080));
     assertThat(NodeAddress.ofUrl("https://[::1]:8443")).isEqualTo(new NodeAddress("::1", 8443));
+  }
+
+  @Test
+  void aBuildThatNamesNoLevelReadsTheFirstAndAHigherLevelIsRefused() throws IOException {
+    String own =
+        new String(NodeJson.write(word(DEPLOYMENT, List.of(OWN, OTHER), List.of())), UTF_8);
+    NodeWord older =
+        NodeJson.readWord(UTF_8.encode(own.replaceFirst(",\"format_level\":0,\"reads\":\\d+", "")));
+    assertThat(older.view().reads()).isEqualTo(FormatLevel.FIRST);
+    NodeWord newer = NodeJson.readWord(UTF_8.encode(own.replace("level\":0", "level\":99")));
+    assertThatThrownBy(() -> ViewWord.requireReadable(List.of(older, newer)))
+        .hasMessageContaining("format level 99")
+        .hasMessageContaining("upgrade this node");
   }
 }

@@ -1,7 +1,10 @@
 package io.ottla.broker.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.broker.identity.FormatLevel;
+import io.ottla.broker.place.TopologyChange;
 import io.ottla.disk.SystemDisk;
 import io.ottla.metadata.ClusterIdentity;
 import io.ottla.metadata.ClusterIdentity.BrokerIdentity;
@@ -95,7 +98,7 @@ class NodesTest {
       brokers.add(new BrokerIdentity(id, "127.0.0.1", 8080, 0));
     }
     return new ClusterIdentity(
-        UUID.randomUUID(), 1, name, name, 3, 168, UUID.randomUUID(), brokers, 0, false);
+        UUID.randomUUID(), 1, name, name, 3, 168, UUID.randomUUID(), brokers, 0, false, List.of());
   }
 
   /**
@@ -255,5 +258,18 @@ class NodesTest {
     nodes.get(0).close();
 
     eventually(openAgain(1)::isWhole);
+  }
+
+  @Test
+  void aLevelNeedsAllNodesAndThenRefusesABuildThatDoesNotReadIt() throws Exception {
+    int unknown = FormatLevel.NEWEST + 1;
+    assertThatThrownBy(() -> nodes.getFirst().requireLevel(unknown))
+        .hasMessageContaining("upgrade the nodes [1, 2, 3]");
+    assertThat(nodes.getFirst().view().changed()).as("nothing new is written").isEmpty();
+    nodes.getFirst().change(new TopologyChange.RaiseLevel(unknown));
+    nodes.removeFirst().close();
+    assertThatThrownBy(() -> openAgain(0))
+        .hasMessageContaining("format level " + unknown)
+        .hasMessageContaining("start the newer build");
   }
 }

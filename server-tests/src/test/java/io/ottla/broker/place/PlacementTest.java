@@ -9,9 +9,11 @@ import io.ottla.broker.place.Placement.SeenNode;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,6 +27,7 @@ class PlacementTest {
   private final Map<BrokerName, SeenBroker> brokers = new LinkedHashMap<>();
   private Topology topology = Topology.FOUNDED;
   private long index;
+  private final StepWatch steps = new StepWatch();
 
   @ParameterizedTest
   @ValueSource(ints = {4, 6, 9, 30})
@@ -96,6 +99,46 @@ class PlacementTest {
     assertThat(placement().next()).isEmpty();
     brokers.replaceAll((_, _) -> new SeenBroker(false, 0));
     assertThat(placement().next()).contains(new TopologyChange.WithdrawMove(move));
+  }
+
+  @Test
+  void aHandOverIsWithdrawnAfterFiveMinutesButALongCopyIsNot() {
+    found(2);
+    node(4, Presence.UP, "", DISK);
+    apply(placement().next().orElseThrow());
+    long move = index;
+    assertThat(dueAt(0)).isEmpty();
+    assertThat(dueAt(100)).isEmpty();
+    apply(new TopologyChange.HandOverMove(move));
+    assertThat(dueAt(101)).isEmpty();
+    assertThat(dueAt(105)).isEmpty();
+    assertThat(dueAt(107)).contains(new TopologyChange.WithdrawMove(move));
+  }
+
+  @Test
+  void aSplitHoldsItsBrokersUntilEachNewOneIsSeededOrCanBeRebuilt() {
+    found(1);
+    node(4, Presence.UP, "", DISK);
+    assertThat(placement().objection(new TopologyChange.BeginSplit(CLUSTER, 3, 300)))
+        .get()
+        .asString()
+        .contains("100 brokers, and has memory for 99");
+    apply(new TopologyChange.BeginSplit(CLUSTER, 3, 6));
+    long split = index;
+    IntStream.rangeClosed(4, 6)
+        .forEach(id -> brokers.put(new BrokerName(CLUSTER, id), new SeenBroker(id == 4, 0)));
+    apply(new TopologyChange.NoteSeeds(split, List.of(4, 5)));
+    assertThat(placement().next()).isEmpty();
+    assertThat(dueAt(0)).isEmpty();
+    assertThat(dueAt(2)).as("only one runs").isEmpty();
+    brokers.put(new BrokerName(CLUSTER, 5), new SeenBroker(true, 0));
+    apply(dueAt(2).orElseThrow());
+    assertThat(topology.isUnseeded(new BrokerName(CLUSTER, 6))).isFalse();
+    assertThat(placement().next()).isPresent();
+  }
+
+  private Optional<TopologyChange> dueAt(int minutes) {
+    return steps.due(topology, placement()::canSpareSeeds, TimeUnit.MINUTES.toNanos(minutes));
   }
 
   private void found(int cells) {

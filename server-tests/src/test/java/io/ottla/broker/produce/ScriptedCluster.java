@@ -75,7 +75,8 @@ final class ScriptedCluster implements ServingCluster, TopicDirectory, AutoClose
         List.of(new BrokerIdentity(1, "h", 1, 0), new BrokerIdentity(2, "h", 1, 0));
     change(
         new MetadataCommand.InitializeCluster(
-            new ClusterIdentity(id(), 0, name(), "c1", 3, -1, new UUID(8, 8), brokers, 0, false)));
+            new ClusterIdentity(
+                id(), 0, name(), "c1", 3, -1, new UUID(8, 8), brokers, 0, false, List.of())));
   }
 
   UUID createTopic(String name, int partitions, TopicConfig config) {

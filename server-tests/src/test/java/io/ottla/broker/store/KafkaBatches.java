@@ -36,4 +36,10 @@ public final class KafkaBatches {
     crc.update(batch.slice(ATTRIBUTES, batch.limit() - ATTRIBUTES));
     return batch.putInt(CRC, (int) crc.getValue());
   }
+
+  public static ByteBuffer transactional(
+      long producerId, int epoch, int sequence, String... values) {
+    return withChecksum(
+        batch(producerId, epoch, sequence, values).putShort(ATTRIBUTES, (short) 0x10));
+  }
 }

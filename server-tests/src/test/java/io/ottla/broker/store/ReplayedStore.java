@@ -4,17 +4,21 @@ import io.ottla.broker.sequence.ProducerMemory;
 import io.ottla.disk.ForgetfulDisk;
 import io.ottla.log.segment.OpenFiles;
 import io.ottla.replication.group.Entry;
+import io.ottla.replication.group.GroupSpec;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.UUID;
 
 /** A store that starts again from its last checkpoint and the journal. */
 final class ReplayedStore {
-  final ForgetfulDisk disk = new ForgetfulDisk();
+  Path directory = Path.of("/broker");
+  ForgetfulDisk disk = new ForgetfulDisk();
   final ProducerMemory memory = ProducerMemory.unlimited();
   PartitionStore store;
+  int group = 1;
   byte[] checkpoint;
   int checkpointIndex;
   private final List<Entry> journal;
@@ -43,9 +47,9 @@ final class ReplayedStore {
     }
     store =
         new PartitionStore(
-            1,
+            group,
             disk,
-            PartitionDirectories.open(disk, Path.of("/broker")),
+            PartitionDirectories.open(disk, directory),
             new OpenFiles(10),
             PartitionListener.NONE,
             memory,
@@ -54,5 +58,21 @@ final class ReplayedStore {
     for (Entry entry : journal.subList(checkpointIndex, journal.size())) {
       store.apply(entry);
     }
+  }
+
+  /** Has the next start begin with a seed of the parent, on its disk. */
+  void sproutFrom(ReplayedStore parent, int child) throws IOException {
+    disk = parent.disk;
+    directory = Path.of("/child");
+    parent
+        .store
+        .seeds()
+        .plant(
+            disk,
+            parent.group,
+            parent.directory,
+            new GroupSpec(child, new UUID(0, child), List.of(child), child),
+            directory);
+    checkpoint = parent.store.seeds().states().get(child);
   }
 }

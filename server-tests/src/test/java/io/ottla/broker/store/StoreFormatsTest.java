@@ -18,9 +18,26 @@ import io.ottla.broker.store.DataCommand.CreatePartition;
 import io.ottla.broker.store.DataCommand.DropPartition;
 import io.ottla.broker.store.DataCommand.ExpireProducers;
 import io.ottla.broker.store.DataCommand.ForgetKafkaProducers;
+import io.ottla.broker.store.DataCommand.OfTransaction;
 import io.ottla.broker.store.DataCommand.RestorePartition;
 import io.ottla.broker.store.DataCommand.ShortenProducers;
 import io.ottla.broker.store.DataCommand.TrimFront;
+import io.ottla.broker.transaction.OpenTransactions.HeldOffsets;
+import io.ottla.broker.transaction.Promises.OwedPart;
+import io.ottla.broker.transaction.Promises.PartNumber;
+import io.ottla.broker.transaction.Promises.PromisedPart;
+import io.ottla.broker.transaction.TransactionChange.ForgetIdle;
+import io.ottla.broker.transaction.TransactionChange.HoldOffsets;
+import io.ottla.broker.transaction.TransactionChange.KeepParts;
+import io.ottla.broker.transaction.TransactionChange.PartsKept;
+import io.ottla.broker.transaction.TransactionChange.PauseCommits;
+import io.ottla.broker.transaction.TransactionChange.Promise;
+import io.ottla.broker.transaction.TransactionChange.TakeStep;
+import io.ottla.broker.transaction.TransactionStep;
+import io.ottla.broker.transaction.TransactionStep.Enter;
+import io.ottla.broker.transaction.TransactionStep.Finish;
+import io.ottla.broker.transaction.TransactionStep.ForceAbort;
+import io.ottla.broker.transaction.TransactionStep.JoinGroups;
 import io.ottla.disk.ForgetfulDisk;
 import io.ottla.groups.queue.QueueChange;
 import io.ottla.groups.queue.QueueChange.Ack;
@@ -29,6 +46,7 @@ import io.ottla.groups.queue.QueueChange.Verdict;
 import io.ottla.groups.queue.QueueChange.Work;
 import io.ottla.groups.queue.QueueTable.Delay;
 import io.ottla.groups.queue.QueueTable.QueueKey;
+import io.ottla.groups.state.TopicPartition;
 import io.ottla.log.Compaction;
 import io.ottla.log.KeptOffsets;
 import io.ottla.log.batch.Compression;
@@ -43,7 +61,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -115,6 +137,70 @@ class StoreFormatsTest {
     verify(Golden.named("queues"), commandsWithQueues());
   }
 
+  @Test
+  void aSplitKeepsItsBytes() throws IOException {
+    verify(Golden.named("split"), commandsWithSplit());
+  }
+
+  @Test
+  void transactionsKeepTheirBytes() throws IOException {
+    verify(Golden.named("transactions"), commandsWithTransactions());
+  }
+
+  private static List<DataCommand> commandsWithTransactions() {
+    ProducerKey producer = new ProducerKey(8, (short) 0);
+    ByteBuffer append =
+        DataEntry.encode(
+            List.of(new Append(ORDERS, 0, batch("promised", text("1")), Optional.empty())));
+    PartNumber number = new PartNumber(1, 2, 3);
+    return List.of(
+        new CreatePartition(ORDERS, "orders", 0, RETAINED),
+        step(new Enter(Optional.empty(), 60_000)),
+        step(new JoinGroups(producer, new TreeSet<>(List.of(1, 2)), true)),
+        new Append(
+            ORDERS,
+            0,
+            KafkaBatches.transactional(8, 0, 0, "aborted"),
+            Optional.of(new Claim.OfBatch(false, 3000))),
+        new Append(
+            ORDERS,
+            0,
+            KafkaBatches.transactional(9, 0, 0, "open"),
+            Optional.of(new Claim.OfBatch(false, 7))),
+        step(new Finish(producer, false, true)),
+        step(new ForceAbort(1, true)),
+        OfTransaction.of(
+            new HoldOffsets(
+                new ProducerKey(9, (short) 0),
+                7,
+                new HeldOffsets(
+                    "g", new TreeSet<>(List.of(new TopicPartition(ORDERS, 0))), append))),
+        OfTransaction.of(
+            new Promise(
+                claim(3, 0).map(ProducerClaim.class::cast),
+                List.of(new PromisedPart(2, 3, append)))),
+        OfTransaction.of(
+            new KeepParts(
+                2, List.of(new OwedPart(number, 5, false, new PromisedPart(1, 3, append))))),
+        OfTransaction.of(new PartsKept(2, number)),
+        OfTransaction.of(new PauseCommits(20_000)),
+        OfTransaction.of(new ForgetIdle(1)));
+  }
+
+  private static DataCommand step(TransactionStep step) {
+    return OfTransaction.of(new TakeStep("t", step, OptionalLong.of(8)));
+  }
+
+  private static List<DataCommand> commandsWithSplit() {
+    return List.of(
+        new CreatePartition(ORDERS, "orders", 0, RETAINED),
+        new Append(
+            ORDERS, 0, batch("claimed", text("1")), claim(3, 0), List.of(new Delay(0, 1, 60_000))),
+        new DataCommand.SplitGroup(
+            12, new TreeMap<>(Map.of(7, List.of(new PartitionId(ORDERS, 0))))),
+        new DataCommand.DropSeeds(6));
+  }
+
   private static List<DataCommand> commandsWithQueues() {
     QueueKey key = new QueueKey(ORDERS, 0, 9);
     QueueRules rules = new QueueRules(30_000, 5, false, 10_000);
@@ -157,7 +243,12 @@ class StoreFormatsTest {
   @Test
   void everyCommandIsAmongThem() {
     assertThat(
-            Stream.of(commands(), commandsWithIds(), commandsWithQueues())
+            Stream.of(
+                    commands(),
+                    commandsWithIds(),
+                    commandsWithQueues(),
+                    commandsWithSplit(),
+                    commandsWithTransactions())
                 .flatMap(List::stream)
                 .<Class<?>>map(Object::getClass))
         .hasSameElementsAs(kinds(DataCommand.class).toList());

@@ -133,6 +133,8 @@ final class StoreModel {
     for (DataCommand command : DataEntry.decode(entry.payload())) {
       results.add(
           switch (command) {
+            case DataCommand.OfTransaction _, DataCommand.SplitGroup _, DataCommand.DropSeeds _ ->
+                throw new IllegalArgumentException("see StoreTransactionsTest");
             case DataCommand.Compact compact -> compact(compact, answered.get(results.size()));
             case DataCommand.ExpireProducers expire -> expire(expire);
             case DataCommand.ShortenProducers shorten -> shorten(shorten);

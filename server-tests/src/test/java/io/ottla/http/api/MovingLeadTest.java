@@ -228,7 +228,8 @@ class MovingLeadTest {
                 UUID.randomUUID(),
                 c1.brokers(),
                 c1.createdAtMs(),
-                false),
+                false,
+                List.of()),
             KafkaPorts.NONE,
             ALL);
   }

@@ -69,6 +69,11 @@ class PermissionsTest {
       DELETE /topic/none | o
       POST /producer {"name":"p"} | ows
       GET /producer | odrws
+      POST /transaction {"events":[{"topic":"orders"}]} | ow
+      POST /transaction {"events":[{"topic":"orders"},{"topic":"none"}]} | o
+      POST /transaction {"consumer_id":1,"cursor":"x"} | o
+      GET /transaction | odrws
+      DELETE /transaction/none | o
       POST /events {"topic":"orders","value":1} | ow
       POST /events {"topic":"orders","events":[{"value":1}]} | ow
       GET /events?topic=orders | or

@@ -101,7 +101,6 @@ final class ServedDeployment implements AutoCloseable {
         tests.journalPreallocateBytes(),
         tests.checkpointEveryBytes(),
         tests.checkpointEvery(),
-        tests.purgeGapEntries(),
         tests.keepForLaggingBytes(),
         tests.keepForLaggingEntries(),
         tests.stalledAfter(),

@@ -461,7 +461,7 @@ class ProduceTest {
   }
 
   @Test
-  void eachProducerGetsAnIdOfItsOwnAndNoneForTransactions() throws Exception {
+  void eachProducerGetsAnIdOfItsOwnAndATransactionNeedsATimeOut() throws Exception {
     long first = newProducer();
     assertThat(newProducer()).isGreaterThan(first);
     Answer<?> registered =
@@ -478,7 +478,7 @@ class ProduceTest {
             .handle(topics.call(4, new InitProducerIdRequestData().setTransactionalId("t"), 1));
     InitProducerIdResponseData answer =
         ServedTopics.body(refused, InitProducerIdResponseData.class);
-    assertThat(Errors.forCode(answer.errorCode())).isEqualTo(Errors.UNSUPPORTED_VERSION);
+    assertThat(Errors.forCode(answer.errorCode())).isEqualTo(Errors.INVALID_TRANSACTION_TIMEOUT);
     assertThat(answer.producerId()).isEqualTo(-1);
     ProduceRequestData request = request(9, ALL, create("transactions"), plain("a"));
     assertThat(Errors.forCode(only(answer(9, request.setTransactionalId("t"))).errorCode()))

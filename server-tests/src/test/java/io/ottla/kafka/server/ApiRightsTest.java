@@ -8,6 +8,7 @@ import io.ottla.access.caller.Authenticator;
 import io.ottla.access.caller.Entrance;
 import io.ottla.access.caller.Principal;
 import io.ottla.access.caller.RateLimits;
+import io.ottla.access.right.Action;
 import io.ottla.access.right.Rights;
 import io.ottla.broker.memory.MemoryShare;
 import io.ottla.kafka.cluster.FirstUse;
@@ -21,6 +22,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
@@ -37,6 +39,7 @@ import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
+import org.apache.kafka.common.message.DescribeTransactionsRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
@@ -58,6 +61,7 @@ import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareGroupDescribeRequestData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
@@ -119,7 +123,11 @@ class ApiRightsTest {
     }
 
     boolean isAllowed(Rights rights) {
-      return rights.allow(ApiRight.of(key).action().orElseThrow(), Optional.of("c1"), topic, group);
+      return (!(key == ApiKeys.TXN_OFFSET_COMMIT
+                  || (key == ApiKeys.DESCRIBE_TRANSACTIONS
+                      && !rights.allowEverywhere(Action.DESCRIBE)))
+              || rights.allowTransactionalId("c1", "t"))
+          && rights.allow(ApiRight.of(key).action().orElseThrow(), Optional.of("c1"), topic, group);
     }
   }
 
@@ -153,8 +161,42 @@ class ApiRightsTest {
     rows.addAll(members());
     rows.addAll(groups());
     rows.addAll(shareGroups());
+    rows.addAll(transactions());
     rows.addAll(changes());
     return rows;
+  }
+
+  private static List<Row> transactions() {
+    var partitions = new AddPartitionsToTxnRequestData().setV3AndBelowTransactionalId("t");
+    partitions
+        .v3AndBelowTopics()
+        .add(
+            new AddPartitionsToTxnRequestData.AddPartitionsToTxnTopic()
+                .setName(TOPIC)
+                .setPartitions(List.of(0)));
+    var offsets =
+        new TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic()
+            .setName(TOPIC)
+            .setPartitions(
+                List.of(new TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition()));
+    return List.of(
+        Row.ofTopic(ApiKeys.ADD_PARTITIONS_TO_TXN, 3, partitions),
+        Row.ofAll(ApiKeys.ADD_OFFSETS_TO_TXN, 4),
+        Row.ofAll(ApiKeys.END_TXN, 5),
+        Row.ofAll(ApiKeys.LIST_TRANSACTIONS, 1),
+        Row.ofGroup(
+            ApiKeys.TXN_OFFSET_COMMIT,
+            5,
+            new TxnOffsetCommitRequestData()
+                .setTransactionalId("t")
+                .setGroupId(GROUP)
+                .setTopics(List.of(offsets))),
+        new Row(
+            ApiKeys.DESCRIBE_TRANSACTIONS,
+            0,
+            Optional.empty(),
+            Optional.empty(),
+            new DescribeTransactionsRequestData().setTransactionalIds(List.of("t"))));
   }
 
   private static List<Row> shareGroups() {

@@ -120,7 +120,7 @@ class BatchCheckTest {
     assertThat(fault(b -> b.put(BatchFormat.MAGIC, (byte) 1), true)).isEqualTo(Fault.MALFORMED);
     assertThat(attributes(0x05)).isEqualTo(Fault.COMPRESSION_REFUSED);
     assertThat(attributes(0x08)).isEqualTo(Fault.WRONG_TIME);
-    assertThat(attributes(0x10)).isEqualTo(Fault.TRANSACTIONAL);
+
     assertThat(attributes(0x20)).isEqualTo(Fault.MALFORMED);
     assertThat(attributes(0x30)).isEqualTo(Fault.MALFORMED);
     assertThat(attributes(0x40)).isEqualTo(Fault.MALFORMED);

@@ -12,7 +12,8 @@ import java.util.Optional;
  * consume:c1/orders@billing-*}. A part that is left out matches all names.
  *
  * @param group the groups in which a consumer may read and commit. Consumers without a group are
- *     always included, as they disturb nobody
+ *     always included, as they disturb nobody. For {@code produce}, the transactional ids that may
+ *     be used
  */
 public record Grant(Action action, NamePattern cluster, NamePattern topic, NamePattern group) {
   /** The form of a grant's text, for messages. */
@@ -23,10 +24,6 @@ public record Grant(Action action, NamePattern cluster, NamePattern topic, NameP
     if (!action.isGrantable()) {
       throw new IllegalArgumentException(
           "\"" + action.text() + "\" cannot be granted; it comes with a role");
-    }
-    if (!group.equals(NamePattern.ANY) && action == Action.PRODUCE) {
-      throw new IllegalArgumentException(
-          "\"produce\" needs no group: leave out \"@" + group + "\"");
     }
   }
 

@@ -89,6 +89,17 @@ public record Rights(Optional<Role> role, List<Grant> grants) {
     return allowByRole(action) || grants.stream().anyMatch(grant -> grant.coversEverything(action));
   }
 
+  /** Returns whether a producer may use this transactional id, and so fence others that use it. */
+  public boolean allowTransactionalId(String cluster, String id) {
+    return allowByRole(Action.PRODUCE)
+        || grants.stream()
+            .anyMatch(
+                grant ->
+                    grant.action() == Action.PRODUCE
+                        && grant.cluster().matches(cluster)
+                        && grant.group().matches(id));
+  }
+
   private boolean allowByRole(Action action) {
     return role.isPresent() && role.get().allows(action);
   }

@@ -135,6 +135,17 @@ public final class Clusters {
             });
   }
 
+  /**
+   * Splits the cells of a cluster until it has this number of brokers, a multiple of the present
+   * one.
+   */
+  public Answer<ClusterDescription> split(String cluster, int brokers) {
+    return deployment
+        .readyCluster(Optional.of(cluster))
+        .then(found -> SplitCluster.into(brokers, found, deployment.nodes()))
+        .then(split -> Answer.ok(ClusterDescriptions.of(split)));
+  }
+
   /** Deletes the cluster, and answers once its directory is removed. */
   public Answer<Done> delete(String name) {
     return deployment.deleteCluster(name);

@@ -73,7 +73,7 @@ final class TopicDescriptions {
 
   private static PartitionDescription partition(
       Cluster cluster, Topic topic, int partition, Map<Elsewhere, Extent> elsewhere) {
-    ClusterDataGroup group = cluster.dataGroup(topic.groupOfPartition().get(partition));
+    ClusterDataGroup group = cluster.dataGroup(topic, partition);
     Optional<Leadership> leadership = group.leader();
     OptionalInt leader =
         leadership.isPresent() ? OptionalInt.of(leadership.get().brokerId()) : OptionalInt.empty();

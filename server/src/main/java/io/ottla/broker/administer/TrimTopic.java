@@ -84,7 +84,7 @@ public final class TrimTopic {
           "topic %s keeps the newest event of each key; publish a tombstone to remove a key"
               .formatted(topic.name()));
     }
-    DataGroup group = cluster.dataGroup(topic.groupOfPartition().get(partition));
+    DataGroup group = cluster.dataGroup(topic, partition);
     Optional<Range> range = rangeOf(group, topic, partition);
     if (range.isEmpty()) {
       return noLeader(topic, partition);
@@ -110,17 +110,19 @@ public final class TrimTopic {
               .retrySoon());
     }
     try {
-      return trim(group, topic, partition, newStartOffset);
+      return trim(cluster, group, topic, partition, newStartOffset);
     } finally {
       cluster.holds().endRemoval(id);
     }
   }
 
   private static Answer<Range> trim(
-      DataGroup group, Topic topic, int partition, long newStartOffset) {
+      Cluster cluster, DataGroup group, Topic topic, int partition, long newStartOffset) {
     var command = new DataCommand.TrimFront(topic.id(), partition, newStartOffset);
     return switch (group.accumulator().submitAndAwait(List.of(command))) {
-      case Outcome.NotAppended refused when refused.equals(Outcome.NO_SUCH_PARTITION) ->
+      case Outcome.NotAppended refused
+          when refused.equals(Outcome.NO_SUCH_PARTITION)
+              && cluster.provesGroup(group, topic, partition) ->
           Answer.refused(
               RefusalCode.TOPIC_NOT_FOUND, "topic " + topic.name() + " was deleted meanwhile");
       case Outcome.Done _ ->
@@ -141,7 +143,7 @@ public final class TrimTopic {
   private static Optional<Range> rangeOf(DataGroup group, Topic topic, int partition) {
     return group
         .leaderReader()
-        .flatMap((PartitionReader reader) -> reader.range(topic.id(), partition));
+        .flatMap((PartitionReader reader) -> reader.stableRange(topic.id(), partition));
   }
 
   private static <T> Answer<T> noLeader(Topic topic, int partition) {

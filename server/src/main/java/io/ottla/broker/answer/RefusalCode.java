@@ -53,6 +53,12 @@ public enum RefusalCode {
   TOO_MANY_DELAYED(true),
   NOT_ASSIGNED(false),
   POSITION_LOST(false),
+  /** A transaction's input is committed already, so it publishes nothing. */
+  ALREADY_COMMITTED(false),
+  /** The lease that a transaction accepts no longer holds all its events. */
+  LEASE_LOST(false),
+  /** The transactional id has no open transaction. */
+  TRANSACTION_NOT_FOUND(false),
   POLL_SUPERSEDED(false),
   COORDINATOR_CHANGED(true),
   BACKUP_RUNNING(true),

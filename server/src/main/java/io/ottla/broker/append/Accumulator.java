@@ -101,6 +101,11 @@ public final class Accumulator implements AutoCloseable {
     return deadlines;
   }
 
+  /** Builds and compresses a batch on the caller's thread, for a command of its own. */
+  public ByteBuffer build(Events events) {
+    return builders.build(events);
+  }
+
   /** Prepares a share and queues it. */
   public PendingAppend append(Share share) {
     PendingAppend pending = prepare(share);
@@ -185,7 +190,7 @@ public final class Accumulator implements AutoCloseable {
   /**
    * Queues control commands that are applied together, at most as large as the largest share. If
    * the store refuses some, the outcome is the first refusal, and the other commands have their
-   * effect. The work of a queue is submitted alone, and has its own outcome.
+   * effect. The work of a queue or a transaction is submitted alone, and has its own outcome.
    */
   public CompletableFuture<Outcome> submit(List<? extends DataCommand> commands) {
     return queue(commands).outcome();

@@ -69,6 +69,11 @@ public final class PendingAppend extends Queued {
     return known != null ? known : new Unknown("not committed in time");
   }
 
+  /** Returns this share as one of the given accumulator. It must not be queued. */
+  public PendingAppend of(Accumulator other) {
+    return other.equals(accumulator) ? this : new PendingAppend(other, share, sizeBytes, batch);
+  }
+
   /** Returns whether the outcome is known. */
   public boolean isSettled() {
     return outcome != null;

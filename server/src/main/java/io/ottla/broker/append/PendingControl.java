@@ -101,7 +101,11 @@ final class PendingControl extends Queued {
     each = results.subList(from, from + commands.size());
     settle(
         each.stream()
-            .filter(one -> one instanceof Outcome.NotAppended || one instanceof Outcome.Worked)
+            .filter(
+                one ->
+                    one instanceof Outcome.NotAppended
+                        || one instanceof Outcome.Worked
+                        || one instanceof Outcome.Ruled)
             .findFirst()
             .orElse(Outcome.DONE));
   }

@@ -73,8 +73,11 @@ public record Share(
 
   /** Returns the delays of the events. Neighbours with the same delay have one together. */
   public List<Delay> delays() {
+    return payload instanceof Events given ? delaysOf(given.events()) : List.of();
+  }
+
+  public static List<Delay> delaysOf(List<Event> events) {
     List<Delay> delays = new ArrayList<>();
-    List<Event> events = payload instanceof Events given ? given.events() : List.of();
     for (int i = 0; i < events.size(); i++) {
       long delayMs = events.get(i).delayMs();
       if (delayMs > 0) {

@@ -71,10 +71,12 @@ public final class BackupCluster {
   /** Looks at the commits before anything else, so that none is newer than topics or events. */
   private Answer<ClusterBackup> open(Cluster cluster, BackupRequest request)
       throws InterruptedException {
-    return switch (LeaderWait.in(cluster, () -> namedGroups(cluster))) {
-      case Answer.Ok<List<Group>>(List<Group> groups) -> open(cluster, groups, request);
-      case Answer.Refused<List<Group>>(Refusal refusal) -> Answer.refused(refusal);
-    };
+    try (CommitPause pause = new CommitPause(cluster)) {
+      return switch (pause.begin().then(_ -> LeaderWait.in(cluster, () -> namedGroups(cluster)))) {
+        case Answer.Ok<List<Group>>(List<Group> groups) -> open(cluster, groups, request, pause);
+        case Answer.Refused<List<Group>>(Refusal refusal) -> Answer.refused(refusal);
+      };
+    }
   }
 
   private static Answer<List<Group>> namedGroups(Cluster cluster) {
@@ -89,7 +91,8 @@ public final class BackupCluster {
     return Answer.ok(named);
   }
 
-  private Answer<ClusterBackup> open(Cluster cluster, List<Group> groups, BackupRequest request)
+  private Answer<ClusterBackup> open(
+      Cluster cluster, List<Group> groups, BackupRequest request, CommitPause pause)
       throws InterruptedException {
     if (!cluster.provesView()) {
       return Answer.refused(
@@ -129,6 +132,7 @@ public final class BackupCluster {
         groups,
         request.topics().isEmpty(),
         request.bytesPerSecond(),
+        pause,
         () -> running.set(false));
   }
 }

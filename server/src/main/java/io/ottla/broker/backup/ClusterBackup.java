@@ -18,6 +18,8 @@ import io.ottla.groups.decision.LogBounds;
 import io.ottla.groups.state.CommittedOffset;
 import io.ottla.groups.state.Group;
 import io.ottla.groups.state.TopicPartition;
+import io.ottla.log.LogTransactions.TransactionRange;
+import io.ottla.log.batch.BatchPatch;
 import io.ottla.log.batch.CorruptBatchException;
 import io.ottla.log.batch.RecordBatch;
 import io.ottla.log.batch.RecordBatches;
@@ -81,6 +83,12 @@ public final class ClusterBackup implements AutoCloseable {
   private final Set<Topic> deleted = new LinkedHashSet<>();
 
   /**
+   * The transactions that were open at the cut. Their records are left out, whatever becomes of
+   * them.
+   */
+  private final Map<PartitionId, List<TransactionRange>> undecided = new HashMap<>();
+
+  /**
    * Signals that the backup cannot be completed. The message tells the reader of the backup why.
    */
   private static final class GivenUpException extends Exception {
@@ -120,6 +128,7 @@ public final class ClusterBackup implements AutoCloseable {
       List<Group> groups,
       boolean wholeCluster,
       long bytesPerSecond,
+      CommitPause pause,
       Runnable onClose)
       throws InterruptedException {
     Set<PartitionId> held = new HashSet<>();
@@ -138,7 +147,8 @@ public final class ClusterBackup implements AutoCloseable {
                   heading ->
                       Answer.ok(
                           new ClusterBackup(
-                              cluster, topics, groups, heading, held, bytesPerSecond, onClose)));
+                              cluster, topics, groups, heading, held, bytesPerSecond, onClose)))
+              .then(backup -> pause.undecided().then(backup::without));
       isOpen = opened instanceof Answer.Ok<ClusterBackup>;
       return opened;
     } finally {
@@ -222,15 +232,15 @@ public final class ClusterBackup implements AutoCloseable {
   /** Reads the next batches from the leader; empty if the topic is deleted. */
   private Optional<ByteBuffer> read(Topic topic, int partition, long offset)
       throws InterruptedException, GivenUpException {
-    DataGroup group = cluster.dataGroup(topic.groupOfPartition().get(partition));
+
     String where = "topic %s, partition %d, offset %d".formatted(topic.name(), partition, offset);
     long startNanos = System.nanoTime();
     String failure = "there is no leader";
     while (System.nanoTime() - startNanos < PATIENCE.toNanos()) {
-      Optional<PartitionReader> leader = group.leaderReader();
+      Optional<PartitionReader> leader = cluster.dataGroup(topic, partition).leaderReader();
       try {
         if (leader.isPresent()) {
-          switch (leader.get().read(topic.id(), partition, offset, BackupWriter.FILE_BYTES)) {
+          switch (read(leader.get(), topic, partition, offset)) {
             case PartitionRead.Batches(ByteBuffer bytes, long _, long _)
                 when bytes.hasRemaining() -> {
               return Optional.of(bytes);
@@ -258,6 +268,33 @@ public final class ClusterBackup implements AutoCloseable {
     throw new GivenUpException(where + ": " + failure);
   }
 
+  private PartitionRead read(PartitionReader leader, Topic topic, int partition, long offset)
+      throws IOException {
+    PartitionId id = new PartitionId(topic.id(), partition);
+    List<TransactionRange> open = undecided.getOrDefault(id, List.of());
+    PartitionRead read = leader.read(topic.id(), partition, offset, BackupWriter.FILE_BYTES);
+    if (open.isEmpty()
+        || !(read instanceof PartitionRead.Batches(ByteBuffer bytes, long start, long end))) {
+      return read;
+    }
+    // Behind the stable end there may be events that were acked before the cut.
+    return new PartitionRead.Batches(
+        bytes.hasRemaining()
+            ? BatchPatch.blanked(bytes, batch -> open.stream().anyMatch(range -> range.has(batch)))
+            : cluster
+                .dataGroup(topic, partition)
+                .ask(new LeaderQuestion.BatchesWithout(id, offset, BackupWriter.FILE_BYTES, open))
+                .flatMap(found -> found)
+                .orElse(bytes),
+        start,
+        end);
+  }
+
+  private Answer<ClusterBackup> without(Map<PartitionId, List<TransactionRange>> open) {
+    undecided.putAll(open);
+    return Answer.ok(this);
+  }
+
   private boolean isDeleted(Topic topic) {
     return cluster.viewIsCurrent() && cluster.view().topic(topic.id()).isEmpty();
   }
@@ -280,8 +317,7 @@ public final class ClusterBackup implements AutoCloseable {
         long endOffset = heading.topics().get(index).partitions().get(partition).endOffset();
         var question =
             new LeaderQuestion.IdsBelow(new PartitionId(topic.id(), partition), endOffset);
-        for (IdWindow.Snapshot piece :
-            askLeader(topic.groupOfPartition().get(partition), question)) {
+        for (IdWindow.Snapshot piece : askLeader(topic, partition, question)) {
           writer.ids(index, partition, piece.toBytes());
           pace.took(piece.sizeBytes());
         }
@@ -289,17 +325,19 @@ public final class ClusterBackup implements AutoCloseable {
     }
   }
 
-  private <T> T askLeader(int group, LeaderQuestion<T> question)
+  private <T> T askLeader(Topic topic, int partition, LeaderQuestion<T> question)
       throws InterruptedException, GivenUpException {
     long startNanos = System.nanoTime();
     while (System.nanoTime() - startNanos < PATIENCE.toNanos()) {
-      Optional<T> answer = cluster.dataGroup(group).ask(question);
-      if (answer.isPresent()) {
+      DataGroup group = cluster.dataGroup(topic, partition);
+      Optional<T> answer = group.ask(question);
+      if (answer.isPresent() && cluster.provesGroup(group, topic, partition)) {
         return answer.get();
       }
       pause(PAUSE);
     }
-    throw new GivenUpException("data group " + group + ": there is no leader");
+    throw new GivenUpException(
+        "topic %s, partition %d: there is no leader".formatted(topic.name(), partition));
   }
 
   private void writeGroups(BackupWriter writer) throws IOException {

@@ -92,16 +92,15 @@ final class Cut {
 
   /** Returns the partition's offsets; none if the partition is about to be created. */
   private static Answer<BackedUpRange> range(Cluster cluster, Topic topic, int partition) {
-    DataGroup group = cluster.dataGroup(topic.groupOfPartition().get(partition));
+    DataGroup group = cluster.dataGroup(topic, partition);
     Optional<PartitionReader> leader = group.leaderReader();
-    return leader.isEmpty()
-        ? Answer.refused(noLeader(group))
-        : Answer.ok(
-            leader
-                .get()
-                .range(topic.id(), partition)
-                .map(range -> new BackedUpRange(range.startOffset(), range.endOffset()))
-                .orElse(new BackedUpRange(0, 0)));
+    Optional<BackedUpRange> found =
+        leader
+            .flatMap(reader -> reader.range(topic.id(), partition))
+            .map(range -> new BackedUpRange(range.startOffset(), range.endOffset()));
+    return found.isPresent() || (leader.isPresent() && cluster.provesGroup(group, topic, partition))
+        ? Answer.ok(found.orElse(new BackedUpRange(0, 0)))
+        : Answer.refused(noLeader(group));
   }
 
   private static BackupHeading.BackedUpTopic describe(Topic topic, List<BackedUpRange> ranges) {

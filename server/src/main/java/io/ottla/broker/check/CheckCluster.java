@@ -117,7 +117,7 @@ public final class CheckCluster {
   /** Returns the replicas by broker id, those of other nodes included. */
   private static Map<Integer, Optional<SegmentSource>> replicas(
       Cluster cluster, Topic topic, int partition) {
-    ClusterDataGroup group = cluster.dataGroup(topic.groupOfPartition().get(partition));
+    ClusterDataGroup group = cluster.dataGroup(topic, partition);
     Map<Integer, Optional<SegmentSource>> replicas = new LinkedHashMap<>();
     for (Broker broker : group.replicas()) {
       replicas.put(broker.id(), cluster.places().replicaOf(broker, group.number()));

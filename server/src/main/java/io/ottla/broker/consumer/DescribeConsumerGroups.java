@@ -168,7 +168,7 @@ public final class DescribeConsumerGroups {
             .toList(),
         partitions,
         progress.stream().mapToLong(PartitionProgress::lag).sum(),
-        GroupCoordinators.dataGroupOf(group.name(), cluster.dataGroups().size()) - 1);
+        GroupCoordinators.dataGroupOf(group.name(), cluster.coordinators()) - 1);
   }
 
   /** Returns the entry of a group in a list. */

@@ -112,7 +112,7 @@ public final class GroupLags {
           readers
               .computeIfAbsent(
                   topic.groupOfPartition().get(i), number -> cluster.dataGroup(number).anyReader())
-              .flatMap(reader -> reader.range(topic.id(), partition)));
+              .flatMap(reader -> reader.stableRange(topic.id(), partition)));
     }
     return found;
   }

@@ -12,13 +12,11 @@ import org.jspecify.annotations.Nullable;
 
 /** The topics of a cluster, as decisions about groups see them. Immutable. */
 public final class ClusterTopics implements ExistingTopics {
-
   private final ClusterView view;
   private final boolean certain;
   private final long version;
 
   private ClusterTopics(ClusterView view, boolean certain, long version) {
-
     this.view = view;
     this.certain = certain;
     this.version = version;

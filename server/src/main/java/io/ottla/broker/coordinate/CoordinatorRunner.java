@@ -10,9 +10,15 @@ import io.ottla.broker.coordinate.DecidedRound.RoundFate;
 import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
+import io.ottla.broker.store.DataCommand;
+import io.ottla.broker.store.DataCommand.OfTransaction;
+import io.ottla.broker.store.DataEntry;
 import io.ottla.broker.store.LedReplica;
 import io.ottla.broker.store.Outcome;
 import io.ottla.broker.time.GuardedClock;
+import io.ottla.broker.transaction.Promises.PromisedPart;
+import io.ottla.broker.transaction.TransactionChange.Promise;
+import io.ottla.broker.transaction.TransactionVerdict;
 import io.ottla.groups.Coordinators;
 import io.ottla.groups.GroupCoordinator;
 import io.ottla.groups.GroupReply.MemberName;
@@ -22,12 +28,15 @@ import io.ottla.groups.decision.Decision;
 import io.ottla.groups.decision.GroupRefusal;
 import io.ottla.groups.decision.LogBounds;
 import io.ottla.groups.state.Group;
+import io.ottla.groups.state.GroupRecord;
 import io.ottla.groups.state.GroupView;
 import io.ottla.groups.state.TopicPartition;
 import io.ottla.log.batch.Compression;
 import io.ottla.metadata.Names;
 import io.ottla.metadata.Topic;
 import io.ottla.replication.group.ReplicationGroup.Leadership;
+import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -36,6 +45,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.LongUnaryOperator;
@@ -62,6 +72,9 @@ import org.slf4j.LoggerFactory;
  * round is sent or awaited and no thread woken under the lock.
  */
 public final class CoordinatorRunner {
+  /** The most bytes of a decision's records that are certainly in one entry. */
+  public static final int MOST_RECORD_BYTES = DecidedRecords.MOST_BYTES;
+
   private static final Logger LOG = LoggerFactory.getLogger(CoordinatorRunner.class);
   private static final Duration SEND_TIMEOUT = Duration.ofSeconds(10);
 
@@ -139,12 +152,21 @@ public final class CoordinatorRunner {
    * one. Leadership moves within a second or two, and nothing is decided in the meantime.
    */
   public <T> Answer<GrantedValue<T>> decide(Function<DecisionContext, Decision<T>> decide) {
+    return decideWith(Promise.NOTHING, decide);
+  }
+
+  /**
+   * Decides like {@link #decide}. If the decision has records, the promise is made in the same
+   * entry, which must have room for both.
+   */
+  public <T> Answer<GrantedValue<T>> decideWith(
+      Promise promise, Function<DecisionContext, Decision<T>> decide) {
     directory.activity().note();
     return LeaderWait.in(
         cluster,
         () ->
             dataGroup.provesLead()
-                ? decideNow(decide)
+                ? decide(Optional.empty(), promise, decide)
                 : Answer.refused(
                     GroupRefusals.ofOtherNode(noLeader(), dataGroup, OptionalLong.empty())));
   }
@@ -160,14 +182,15 @@ public final class CoordinatorRunner {
 
   /** Decides like {@link #decide}, but does not wait for a leader. */
   <T> Answer<GrantedValue<T>> decideNow(Function<DecisionContext, Decision<T>> decide) {
-    return decide(Optional.empty(), decide);
+    return decide(Optional.empty(), Promise.NOTHING, decide);
   }
 
   /** Decides without waiting for a leader, and only if {@code expected} still coordinates. */
   public <T> Answer<T> decide(
       Coordination expected, Function<DecisionContext, Decision<T>> decide) {
     directory.activity().note();
-    return decide(Optional.of(expected), decide).then(granted -> Answer.ok(granted.value()));
+    return decide(Optional.of(expected), Promise.NOTHING, decide)
+        .then(granted -> Answer.ok(granted.value()));
   }
 
   /** Reads the coordinator's state; empty if {@code expected} no longer coordinates. */
@@ -221,7 +244,9 @@ public final class CoordinatorRunner {
   }
 
   private <T> Answer<GrantedValue<T>> decide(
-      Optional<Coordination> expected, Function<DecisionContext, Decision<T>> decide) {
+      Optional<Coordination> expected,
+      Promise promise,
+      Function<DecisionContext, Decision<T>> decide) {
     Optional<Leadership> leadership = dataGroup.replication().leadership();
     Optional<LedReplica> led = dataGroup.ledHere();
     if (leadership.isEmpty()
@@ -254,7 +279,7 @@ public final class CoordinatorRunner {
                   LeaderBounds.provenSince(cluster, taken.beganNanos),
                   clock.millis(),
                   clock::ageMs));
-      awaited = enqueue(taken, decision);
+      awaited = enqueue(taken, decision, promise);
       woken = taken.coordinators.classic().takeWoken();
     }
     woken.forEach(one -> polls.wake(new MemberName(one.group(), one.member().memberId())));
@@ -297,15 +322,16 @@ public final class CoordinatorRunner {
    * Adds the decision's records to the rounds. Returns the round that the answer waits for; null if
    * there is none.
    */
-  private @Nullable DecidedRound enqueue(Coordination taken, Decision<?> decision) {
+  private @Nullable DecidedRound enqueue(
+      Coordination taken, Decision<?> decision, Promise promise) {
     if (!decision.records().isEmpty()) {
       DecidedRound last = taken.rounds.peekLast();
       for (DecidedRecords records : DecidedRecords.of(decision.records())) {
-        if (last == null || !last.hasRoomFor(records)) {
+        if (last == null || !last.hasRoomFor(records, promise)) {
           last = new DecidedRound();
           taken.rounds.addLast(last);
         }
-        last.add(records);
+        last.add(records, promise);
       }
       last.decidedUpTo(decision.sequence());
       if (!taken.sending) {
@@ -350,7 +376,7 @@ public final class CoordinatorRunner {
     Optional<String> unknown = Optional.empty();
     try {
       switch (append(sender, round)) {
-        case Outcome.Appended _ -> committed(sender, round);
+        case Outcome.Appended _, Outcome.Done _ -> committed(sender, round);
         case Outcome.NotAppended refused -> {
           refused(sender, refused.detail());
           round.settle(RoundFate.REFUSED);
@@ -358,8 +384,8 @@ public final class CoordinatorRunner {
         case Outcome.Known _,
             Outcome.ByIds _,
             Outcome.Worked _,
-            Outcome.Repeated _,
-            Outcome.Done _ ->
+            Outcome.Ruled _,
+            Outcome.Repeated _ ->
             throw new IllegalStateException("nothing was claimed");
         case Outcome.Unknown outcome -> unknown = Optional.of(outcome.detail());
       }
@@ -389,6 +415,9 @@ public final class CoordinatorRunner {
       return new Outcome.NotAppended(Outcome.Reason.NO_SUCH_PARTITION, "the cluster is not ready");
     }
     List<Event> events = round.events();
+    if (!round.promise().equals(Promise.NOTHING)) {
+      return promise(sender, round);
+    }
     Share share =
         new Share(
             offsets.get().id(),
@@ -399,6 +428,42 @@ public final class CoordinatorRunner {
             new Share.Condition.Term(sender.term),
             System.nanoTime() + SEND_TIMEOUT.toNanos());
     return dataGroup.accumulator().append(share).await();
+  }
+
+  /** Makes the round's records a part of its promise, so that both are applied or neither. */
+  private Outcome promise(Coordination sender, DecidedRound round) {
+    var records =
+        new PromisedPart(dataGroup.number(), PromisedPart.ANY_GROUPS, appending(round.events()));
+    Promise whole = round.promise().and(new Promise(Optional.empty(), List.of(records)));
+    return switch (dataGroup
+        .accumulator()
+        .submitInTerm(sender.term, List.of(OfTransaction.of(whole)))) {
+      case RoundOutcome.Applied applied
+          when applied.result().equals(List.of(new Outcome.Ruled(TransactionVerdict.DONE))) ->
+          Outcome.DONE;
+      case RoundOutcome.Unknown(String reason) -> new Outcome.Unknown(reason);
+      case RoundOutcome refused ->
+          new Outcome.NotAppended(Outcome.Reason.DOES_NOT_APPLY, refused.toString());
+    };
+  }
+
+  /**
+   * Returns the payload of an entry that appends these records; empty if one entry cannot hold
+   * them.
+   */
+  public Optional<ByteBuffer> entryOf(List<GroupRecord> records) {
+    List<DecidedRecords> pieces = DecidedRecords.of(records);
+    return pieces.size() == 1
+        ? Optional.of(appending(pieces.getFirst().events()))
+        : Optional.empty();
+  }
+
+  private ByteBuffer appending(List<Event> records) {
+    UUID offsets = cluster.view().topic(Names.CONSUMER_OFFSETS).orElseThrow().id();
+    ByteBuffer batch =
+        dataGroup.accumulator().build(new Share.Events(Compression.NONE, records, clock.millis()));
+    return DataEntry.encode(
+        List.of(new DataCommand.Append(offsets, dataGroup.number() - 1, batch, Optional.empty())));
   }
 
   private void committed(Coordination sender, DecidedRound round) {

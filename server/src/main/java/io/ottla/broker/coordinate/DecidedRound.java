@@ -1,6 +1,7 @@
 package io.ottla.broker.coordinate;
 
 import io.ottla.broker.append.Event;
+import io.ottla.broker.transaction.TransactionChange.Promise;
 import io.ottla.groups.GroupReply.MemberName;
 import io.ottla.groups.state.GroupRecord;
 import io.ottla.groups.state.GroupRecordJson;
@@ -27,6 +28,7 @@ final class DecidedRound {
   private final List<Event> events = new ArrayList<>();
   private final List<MemberName> changedMembers = new ArrayList<>();
   private final CompletableFuture<RoundFate> fate = new CompletableFuture<>();
+  private Promise promise = Promise.NOTHING;
   private int sizeBytes;
   private long upTo;
   private boolean closed;
@@ -42,14 +44,17 @@ final class DecidedRound {
   }
 
   /** Returns whether these records may join the round. They are never divided between rounds. */
-  boolean hasRoomFor(DecidedRecords records) {
+  boolean hasRoomFor(DecidedRecords records, Promise beside) {
     return !closed
+        && (promise.claim().isEmpty() || beside.claim().isEmpty())
         && sizeBytes < FULL_BYTES
-        && (events.isEmpty() || sizeBytes + records.sizeBytes() <= DecidedRecords.MOST_BYTES);
+        && (events.isEmpty()
+            || sizeBytes + records.sizeBytes() + beside.sizeBytes() <= DecidedRecords.MOST_BYTES);
   }
 
-  void add(DecidedRecords records) {
-    sizeBytes += records.sizeBytes();
+  void add(DecidedRecords records, Promise beside) {
+    promise = beside.equals(Promise.NOTHING) ? promise : promise.and(beside);
+    sizeBytes += records.sizeBytes() + beside.sizeBytes();
     events.addAll(records.events());
     changedMembers.addAll(records.changedMembers());
   }
@@ -70,6 +75,11 @@ final class DecidedRound {
 
   boolean isClosed() {
     return closed;
+  }
+
+  /** Returns what the transactions of this round promise beside their commits. */
+  Promise promise() {
+    return promise;
   }
 
   List<Event> events() {

@@ -85,7 +85,7 @@ public final class GroupCoordinators implements AutoCloseable {
   }
 
   public static DataGroup dataGroupOf(ServingCluster cluster, String group) {
-    return cluster.dataGroup(dataGroupOf(group, cluster.dataGroups().size()));
+    return cluster.dataGroup(dataGroupOf(group, cluster.coordinators()));
   }
 
   /** Returns the calls to coordinators that may be on other nodes. */

@@ -90,7 +90,7 @@ public final class GroupRefusals {
         OptionalLong.empty());
   }
 
-  static Refusal ofOtherNode(Refusal refusal, DataGroup coordinator, OptionalLong consumer) {
+  public static Refusal ofOtherNode(Refusal refusal, DataGroup coordinator, OptionalLong consumer) {
     return coordinator.isLedElsewhere()
         ? refusal.with(new Fact.OfOtherNode(coordinator::leadingNode, consumer))
         : refusal;

@@ -9,6 +9,7 @@ import io.ottla.loop.Loop;
 import io.ottla.loop.SharedProof;
 import io.ottla.metadata.ClusterView;
 import io.ottla.replication.group.Entry;
+import io.ottla.replication.group.GroupSpec;
 import io.ottla.replication.network.ClusterNetwork;
 import java.util.HashMap;
 import java.util.List;
@@ -25,8 +26,10 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterLeaders implements AutoCloseable {
   private final ServingCluster cluster;
   private final Nodes nodes;
-  private final List<SpreadGroup> groups;
-  private final List<DistantGroup> dataGroups;
+  private final ClusterNetwork network;
+  private final IntFunction<Optional<PartitionReader>> followers;
+  private final List<SpreadGroup> groups = new CopyOnWriteArrayList<>();
+  private final List<DistantGroup> dataGroups = new CopyOnWriteArrayList<>();
   private final MetadataFeed feed;
   private final SharedProof proof = new SharedProof(this::prove);
   private final List<Runnable> endings = new CopyOnWriteArrayList<>();
@@ -57,18 +60,27 @@ public final class ClusterLeaders implements AutoCloseable {
     this.cluster = cluster;
     this.nodes = nodes;
     this.onCurrent = onCurrent;
-    this.groups =
-        network.groups().stream()
-            .map(
-                spec ->
-                    new SpreadGroup(network.ledGroup(spec.number()), nodes, "leader/" + spec.id()))
-            .toList();
-    this.dataGroups =
-        groups.stream()
-            .skip(1)
-            .map(group -> new DistantGroup(group, cluster, () -> followers.apply(group.number())))
-            .toList();
+    this.network = network;
+    this.followers = followers;
+    network.groups().forEach(this::add);
     this.feed = new MetadataFeed(groups.getFirst(), cluster::view, publish);
+  }
+
+  /** Adds the next group of the network. One thread at a time. */
+  public void add(GroupSpec spec) {
+    var group = new SpreadGroup(network.ledGroup(spec.number()), nodes, "leader/" + spec.id());
+    groups.add(group);
+    if (spec.number() > 0) {
+      dataGroups.add(new DistantGroup(group, cluster, () -> followers.apply(spec.number())));
+    }
+  }
+
+  /**
+   * Answers other nodes for a data group. {@link #start} does this for those that are there by
+   * then.
+   */
+  public void serve(int dataGroup) {
+    endings.add(dataGroup(dataGroup).serve());
   }
 
   public void start() {

@@ -196,12 +196,16 @@ final class DistantReader implements PartitionReader {
     if (offset < known.startOffset() || offset > known.endOffset()) {
       return new PartitionRead.OutOfRange(known.startOffset(), known.endOffset());
     }
+    long stableOffset = known.stableEnd();
+    if (offset >= stableOffset) {
+      return new PartitionRead.Batches(ByteBuffer.allocate(0), known.startOffset(), stableOffset);
+    }
     PartitionReader near =
         follower
             .get()
             .filter(
                 own ->
-                    own.range(topicId, partition)
+                    own.stableRange(topicId, partition)
                         .filter(range -> range.endOffset() > offset)
                         .isPresent())
             .orElse(null);
@@ -216,19 +220,19 @@ final class DistantReader implements PartitionReader {
     int lengthBytes = 0;
     long nextOffset = offset;
     for (RecordBatch batch : RecordBatches.in(bytes)) {
-      if (batch.baseOffset() < known.endOffset()) {
+      if (batch.baseOffset() < stableOffset) {
         lengthBytes += batch.sizeBytes();
         nextOffset = batch.nextOffset();
       }
     }
     // Compaction may have joined batches from both sides of the known end.
-    if (nextOffset > known.endOffset() && !proof.await(System.nanoTime())) {
+    if (nextOffset > stableOffset && !proof.await(System.nanoTime())) {
       throw new IOException("the leader does not tell the end of the partition");
     }
     return new PartitionRead.Batches(
         target.take(lengthBytes).put(bytes.slice(bytes.position(), lengthBytes)).flip(),
         known.startOffset(),
-        Math.max(nextOffset, known.endOffset()));
+        Math.max(nextOffset, stableOffset));
   }
 
   private PartitionRead fetch(ReadRequest request) throws IOException {
@@ -249,6 +253,12 @@ final class DistantReader implements PartitionReader {
   public Optional<Range> range(UUID topicId, int partition) {
     return summary(topicId, partition)
         .map(known -> new Range(known.startOffset(), known.endOffset()));
+  }
+
+  @Override
+  public Optional<Range> stableRange(UUID topicId, int partition) {
+    return summary(topicId, partition)
+        .map(known -> new Range(known.startOffset(), known.stableEnd()));
   }
 
   @Override

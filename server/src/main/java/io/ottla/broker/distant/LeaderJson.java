@@ -41,7 +41,8 @@ final class LeaderJson {
           .addMixIn(MetadataResult.class, OneOfSeveral.class)
           .addMixIn(LeaderQuestion.class, OneOfSeveral.class)
           .addMixIn(QueueQuestion.class, OneOfSeveral.class)
-          .injectableValues(new InjectableValues.Std().addValue("false", false))
+          .injectableValues(
+              new InjectableValues.Std().addValue("false", false).addValue("none", List.of()))
           .build();
 
   private LeaderJson() {}

@@ -13,14 +13,26 @@ import java.util.UUID;
  * @param leaderEpoch the leader's epoch as the client knows it; empty if any leader will do
  */
 public record AskedPartition(
-    Optional<String> topic, Optional<UUID> topicId, int partition, OptionalInt leaderEpoch) {
+    Optional<String> topic,
+    Optional<UUID> topicId,
+    int partition,
+    OptionalInt leaderEpoch,
+    boolean readsCommitted) {
   /** Returns a partition of the topic that has this name now. */
   public static AskedPartition of(String topic, int partition, OptionalInt leaderEpoch) {
-    return new AskedPartition(Optional.of(topic), Optional.empty(), partition, leaderEpoch);
+    return new AskedPartition(Optional.of(topic), Optional.empty(), partition, leaderEpoch, false);
   }
 
   /** Returns a partition of the topic with this id. */
   public static AskedPartition of(UUID topicId, int partition, OptionalInt leaderEpoch) {
-    return new AskedPartition(Optional.empty(), Optional.of(topicId), partition, leaderEpoch);
+    return new AskedPartition(
+        Optional.empty(), Optional.of(topicId), partition, leaderEpoch, false);
+  }
+
+  /**
+   * Returns the same partition for Kafka's isolation level, of which 1 is {@code read_committed}.
+   */
+  public AskedPartition atIsolation(byte level) {
+    return new AskedPartition(topic, topicId, partition, leaderEpoch, level == 1);
   }
 }

@@ -7,6 +7,7 @@ import io.ottla.broker.fetch.FetchBatches.WantedBatches;
 import io.ottla.broker.fetch.LedPartitions.PartitionLead;
 import io.ottla.broker.store.PartitionId;
 import io.ottla.broker.store.PartitionRead;
+import io.ottla.broker.store.PartitionReader;
 import io.ottla.broker.traffic.TopicTraffic;
 import io.ottla.log.batch.Compression;
 import io.ottla.log.batch.CorruptBatchException;
@@ -73,10 +74,13 @@ final class BatchCollector {
           }
           case PartitionRead.Batches batches -> {
             CollectedBatches part = CollectedBatches.of(batches.bytes(), offset);
-            if (part.events > 0 || part.nextOffset >= batches.endOffset() || part.isEmpty()) {
-              return take(here.id(), part, batches);
+            if (part.events > 0
+                || part.nextOffset >= batches.endOffset()
+                || part.isEmpty()
+                || System.nanoTime() - deadlineNanos > 0) {
+              return take(here, part, batches);
             }
-            offset = part.nextOffset; // compaction has left only batches without records
+            offset = part.nextOffset; // compacted or aborted: only batches without records
           }
         }
       }
@@ -124,11 +128,24 @@ final class BatchCollector {
     }
   }
 
-  private FetchedPartition take(PartitionId id, CollectedBatches part, PartitionRead.Batches read) {
+  private FetchedPartition take(
+      PartitionLead.Here here, CollectedBatches part, PartitionRead.Batches read) {
+    PartitionId id = here.id();
+    long stableOffset =
+        here.reader()
+            .stableRange(id.topicId(), id.partition())
+            .map(PartitionReader.Range::endOffset)
+            .orElse(read.endOffset());
+    long endOffset =
+        here.reader()
+            .range(id.topicId(), id.partition())
+            .map(PartitionReader.Range::endOffset)
+            .orElse(stableOffset);
     int bytes = part.bytes.remaining();
     if (bytes > leftBytes && !empty) {
       leftBytes = 0;
-      return new FetchedPartition.Batches(NOTHING, read.startOffset(), read.endOffset(), false);
+      return new FetchedPartition.Batches(
+          NOTHING, read.startOffset(), stableOffset, endOffset, false);
     }
     if (bytes > 0) {
       lease.keep();
@@ -137,7 +154,7 @@ final class BatchCollector {
       traffic.add(id.topicId(), part.events, bytes);
     }
     return new FetchedPartition.Batches(
-        part.bytes, read.startOffset(), read.endOffset(), part.hasZstd);
+        part.bytes, read.startOffset(), stableOffset, endOffset, part.hasZstd);
   }
 
   /**

@@ -70,7 +70,8 @@ public final class FetchBatches {
      * @param endOffset the partition's next offset
      * @param hasZstd whether a batch is compressed with zstd
      */
-    record Batches(ByteBuffer bytes, long startOffset, long endOffset, boolean hasZstd)
+    record Batches(
+        ByteBuffer bytes, long startOffset, long stableOffset, long endOffset, boolean hasZstd)
         implements FetchedPartition {}
 
     /** The offset is below the first one or above the next one. */
@@ -199,7 +200,11 @@ public final class FetchBatches {
         || wanted.offset() > range.get().endOffset()) {
       return -1;
     }
-    if (wanted.offset() == range.get().endOffset()) {
+    if (wanted.offset()
+        >= reader
+            .stableRange(here.id().topicId(), here.id().partition())
+            .orElse(range.get())
+            .endOffset()) {
       return 0;
     }
     if (minBytes <= 1) {

@@ -73,7 +73,7 @@ public final class FindOffsets {
     PartitionReader reader = here.reader();
     UUID topicId = here.id().topicId();
     int partition = here.id().partition();
-    Optional<Range> range = reader.range(topicId, partition);
+    Optional<Range> range = reader.stableRange(topicId, partition);
     if (range.isEmpty()) {
       return notNow();
     }
@@ -82,9 +82,10 @@ public final class FindOffsets {
         case WantedOffset.Earliest() ->
             new FoundOffset.At(range.get().startOffset(), -1, here.epoch());
         case WantedOffset.Latest() -> new FoundOffset.At(range.get().endOffset(), -1, here.epoch());
-        case WantedOffset.LargestTime() -> found(reader.latestTimestamp(topicId, partition));
+        case WantedOffset.LargestTime() ->
+            found(reader.latestTimestamp(topicId, partition), range.get());
         case WantedOffset.Since(long timestampMs) ->
-            found(reader.offsetForTimestamp(topicId, partition, timestampMs));
+            found(reader.offsetForTimestamp(topicId, partition, timestampMs), range.get());
       };
     } catch (CorruptBatchException e) {
       return new FoundOffset.Damaged(e.getMessage());
@@ -93,8 +94,10 @@ public final class FindOffsets {
     }
   }
 
-  private static FoundOffset found(OffsetLookup lookup) {
+  private static FoundOffset found(OffsetLookup lookup, Range readable) {
     return switch (lookup) {
+      case OffsetLookup.Found found when found.offset() >= readable.endOffset() ->
+          new FoundOffset.Nothing();
       case OffsetLookup.Found(long offset, long timestampMs, int epoch) ->
           new FoundOffset.At(offset, timestampMs, epoch);
       case OffsetLookup.NoneYet(_) -> new FoundOffset.Nothing();

@@ -85,7 +85,9 @@ record LedPartitions(ServingCluster cluster, int brokerId, Permit permit) {
     }
     Optional<PartitionReader> reader =
         leader.get().brokerId() == brokerId
-            ? group.ledHere().map(LedReplica::reader)
+            ? group
+                .ledHere()
+                .map(asked.readsCommitted() ? LedReplica::reader : LedReplica::uncommittedReader)
             : Optional.empty();
     return reader.isPresent()
         ? new PartitionLead.Here(

@@ -49,7 +49,7 @@ public final class PartitionTail implements AutoCloseable {
   private final Topic topic;
   private final FetchRequest request;
   private final BatchReader batches;
-  private final DataGroup dataGroup;
+
   private final Waiter waiter;
   private final long openedNanos = System.nanoTime();
 
@@ -68,7 +68,7 @@ public final class PartitionTail implements AutoCloseable {
     this.topic = found.topic();
     this.request = request;
     this.batches = batches;
-    this.dataGroup = cluster.dataGroup(topic.groupOfPartition().get(request.partition()));
+
     this.nextOffset = request.offset().map(OptionalLong::of).orElse(OptionalLong.empty());
     this.waiter =
         cluster.waiters().register(List.of(new PartitionId(topic.id(), request.partition())));
@@ -173,6 +173,7 @@ public final class PartitionTail implements AutoCloseable {
   }
 
   private Optional<TailSource> source() {
+    DataGroup dataGroup = cluster.dataGroup(topic, request.partition());
     return dataGroup
         .leaderReader(openedNanos)
         .map(reader -> new TailSource(reader, true))

@@ -6,7 +6,6 @@ import io.ottla.broker.coordinate.LeaderBounds;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.store.OffsetLookup;
 import io.ottla.broker.store.PartitionReader;
-import io.ottla.broker.store.PartitionReader.Extent;
 import io.ottla.groups.state.StartFrom;
 import io.ottla.groups.state.TopicPartition;
 import java.io.IOException;
@@ -23,13 +22,13 @@ public final class StartOffsets {
   /** Returns the offset; empty if the reader does not have the partition or cannot answer now. */
   public static OptionalLong find(
       PartitionReader reader, UUID topicId, int partition, StartFrom from) {
-    Optional<Extent> extent = reader.extent(topicId, partition);
-    if (extent.isEmpty()) {
+    Optional<PartitionReader.Range> range = reader.stableRange(topicId, partition);
+    if (range.isEmpty()) {
       return OptionalLong.empty();
     }
     return switch (from) {
-      case StartFrom.Earliest() -> OptionalLong.of(extent.get().startOffset());
-      case StartFrom.Latest() -> OptionalLong.of(extent.get().endOffset());
+      case StartFrom.Earliest() -> OptionalLong.of(range.get().startOffset());
+      case StartFrom.Latest() -> OptionalLong.of(range.get().endOffset());
       case StartFrom.At(long timestampMs) -> lookUp(reader, topicId, partition, timestampMs);
     };
   }

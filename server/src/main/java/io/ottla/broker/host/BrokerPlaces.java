@@ -46,7 +46,6 @@ public final class BrokerPlaces implements Entrances {
 
   private final Cluster cluster;
   private final UUID clusterId;
-  private final List<Broker> brokers;
   private final List<Broker> here;
   private final ClusterNetwork network;
   private final Optional<Nodes> nodes;
@@ -69,7 +68,6 @@ public final class BrokerPlaces implements Entrances {
       int kafkaPort) {
     this.cluster = cluster;
     this.clusterId = cluster.id();
-    this.brokers = cluster.brokers();
     this.network = network;
     this.nodes = nodes;
     this.own = own;
@@ -87,7 +85,7 @@ public final class BrokerPlaces implements Entrances {
    */
   public List<Broker> expectedHere() {
     Topology topology = nodes.map(all -> all.view().topology()).orElse(Topology.FOUNDED);
-    return brokers.stream()
+    return cluster.brokers().stream()
         .filter(this::isHere)
         .filter(
             broker ->
@@ -100,15 +98,15 @@ public final class BrokerPlaces implements Entrances {
 
   /** Returns which failures the cluster survives with its brokers in these places, for a person. */
   public String durability() {
-    boolean maySpareOne = ClusterLayout.toleratedFailures(brokers.size()) > 0;
-    if (here.size() < brokers.size()) {
+    boolean maySpareOne = ClusterLayout.toleratedFailures(cluster.brokers().size()) > 0;
+    if (here.size() < cluster.brokers().size()) {
       return maySpareOne
           ? "survives the loss of one node with its disk"
           : "survives a crash of a process, and stops while one node is away";
     }
     long directories =
-        brokers.stream().map(broker -> broker.directory().getParent()).distinct().count();
-    return maySpareOne && directories == brokers.size()
+        cluster.brokers().stream().map(broker -> broker.directory().getParent()).distinct().count();
+    return maySpareOne && directories == cluster.brokers().size()
         ? "survives a crash of the process or the loss of one data directory,"
             + " not the loss of the machine"
         : "survives a crash of the process, not the loss of the disk";
@@ -186,7 +184,9 @@ public final class BrokerPlaces implements Entrances {
 
   @Override
   public int shownAs(int broker) {
-    return nodes.isPresent() || kafkaPorts.isOneForAll(brokers.size()) ? nodeOf(broker) : broker;
+    return nodes.isPresent() || kafkaPorts.isOneForAll(cluster.brokers().size())
+        ? nodeOf(broker)
+        : broker;
   }
 
   @Override
@@ -203,7 +203,7 @@ public final class BrokerPlaces implements Entrances {
 
   /** Returns the ids of the brokers of other nodes that are known to run and to have everything. */
   Set<Integer> wholeElsewhere() {
-    return brokers.stream()
+    return cluster.brokers().stream()
         .filter(broker -> !isHere(broker) && catchingUp(broker).isEmpty())
         .map(Broker::id)
         .collect(Collectors.toSet());
@@ -215,7 +215,7 @@ public final class BrokerPlaces implements Entrances {
       Map<Integer, BrokersWord> words = nodes.get().brokersWords();
       return nodes.get().ids().stream().map(node -> endpointOfNode(node, words)).toList();
     }
-    return brokers.stream().map(this::endpointOf).distinct().toList();
+    return cluster.brokers().stream().map(this::endpointOf).distinct().toList();
   }
 
   /** Returns a broker as Kafka's clients find it. */
@@ -333,7 +333,7 @@ public final class BrokerPlaces implements Entrances {
     if (nodes.isPresent()) {
       Nodes all = nodes.get();
       try (ExecutorService each = Executors.newVirtualThreadPerTaskExecutor()) {
-        brokers.stream()
+        cluster.brokers().stream()
             .filter(broker -> !isHere(broker))
             .map(broker -> nodeOf(broker.id()))
             .distinct()

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.function.IntPredicate;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,7 +33,7 @@ final class BrokerRevival {
 
   private final List<Broker> brokers;
   private final IntPredicate isSound;
-  private final List<GroupSpec> groups;
+  private final Supplier<List<GroupSpec>> groups;
   private final SpaceWatch space;
   private final IntSupplier freeDescriptors;
   private final LongSupplier nanoTime;
@@ -54,7 +55,7 @@ final class BrokerRevival {
   BrokerRevival(
       List<Broker> brokers,
       IntPredicate isSound,
-      List<GroupSpec> groups,
+      Supplier<List<GroupSpec>> groups,
       SpaceWatch space,
       IntSupplier freeDescriptors,
       LongSupplier nanoTime) {
@@ -100,7 +101,7 @@ final class BrokerRevival {
   private boolean isCauseGone(Broker broker) {
     if (broker.lacksHome()) {
       // A node learns only after its start that the other nodes' brokers have their directories.
-      return brokers.size() < groups.size() - 1 && isDispensable(broker);
+      return brokers.size() < groups.get().size() - 1 && isDispensable(broker);
     }
     return broker
         .failure()
@@ -142,7 +143,7 @@ final class BrokerRevival {
   }
 
   private boolean isDispensable(Broker broker) {
-    for (GroupSpec group : groups) {
+    for (GroupSpec group : groups.get()) {
       List<Integer> members = group.memberBrokerIds();
       if (!members.contains(broker.id())) {
         continue;

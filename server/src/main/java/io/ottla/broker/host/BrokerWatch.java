@@ -50,7 +50,7 @@ final class BrokerWatch implements AutoCloseable {
    */
   BrokerWatch(
       String cluster,
-      Cluster.ClusterContext context,
+      ClusterContext context,
       SpaceWatch space,
       List<Broker> brokers,
       BrokerRevival revival,

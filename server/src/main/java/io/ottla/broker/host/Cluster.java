@@ -5,28 +5,22 @@ import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.append.Accumulator;
 import io.ottla.broker.append.AccumulatorLimits;
-import io.ottla.broker.coordinate.LeaderWait;
 import io.ottla.broker.distant.ClusterLeaders;
-import io.ottla.broker.distant.DistantGroup;
 import io.ottla.broker.identity.BrokerHomes;
 import io.ottla.broker.layout.ClusterLayout;
 import io.ottla.broker.node.BrokerControl.BrokerAction;
 import io.ottla.broker.node.BrokersWord;
 import io.ottla.broker.node.Nodes;
-import io.ottla.broker.port.ServerAddress;
 import io.ottla.broker.sequence.ProducerMemory;
 import io.ottla.broker.serve.Entrances;
 import io.ottla.broker.serve.LeaderQuestion;
 import io.ottla.broker.serve.PartitionHolds;
 import io.ottla.broker.serve.PartitionWaiters;
 import io.ottla.broker.serve.ServingCluster;
-import io.ottla.broker.space.DiskReserve;
 import io.ottla.broker.space.Shortage;
 import io.ottla.broker.space.SpaceWatch;
 import io.ottla.broker.space.SpaceWatch.Level;
 import io.ottla.broker.store.PartitionDirectories;
-import io.ottla.broker.store.PartitionId;
-import io.ottla.broker.store.PartitionListener;
 import io.ottla.broker.store.PartitionStore;
 import io.ottla.broker.time.GuardedClock;
 import io.ottla.broker.upkeep.ScrubPace;
@@ -36,7 +30,6 @@ import io.ottla.disk.Disk;
 import io.ottla.groups.decision.GroupRoom;
 import io.ottla.groups.queue.QueueTable;
 import io.ottla.log.segment.OpenFiles;
-import io.ottla.loop.Activity;
 import io.ottla.loop.RecurringTask;
 import io.ottla.metadata.ClusterIdentity;
 import io.ottla.metadata.ClusterIdentity.BrokerIdentity;
@@ -44,6 +37,7 @@ import io.ottla.metadata.ClusterMetadata;
 import io.ottla.metadata.ClusterView;
 import io.ottla.metadata.MetadataCommand;
 import io.ottla.metadata.MetadataResult;
+import io.ottla.metadata.Topic;
 import io.ottla.replication.group.GroupSpec;
 import io.ottla.replication.group.ReplicationGroup;
 import io.ottla.replication.network.ClusterNetwork;
@@ -57,7 +51,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /**
  * A cluster of this process, with its brokers and groups. Its threads keep them in the state that
@@ -72,13 +66,12 @@ public final class Cluster implements ServingCluster {
   private static final Duration INITIALIZING_LIMIT = Duration.ofSeconds(5);
   private static final Duration PROOF_LIMIT = Duration.ofSeconds(2);
 
-  private final ClusterIdentity identity;
   private final BrokerSettings settings;
   private final ClusterContext context;
   private final BrokerHomes homes;
-  private final List<Broker> brokers;
+
   private final BrokerPlaces places;
-  private final List<ClusterDataGroup> dataGroups;
+
   private final MetadataGroup metadata;
   private final MetadataRecovery recovery;
   private final ClusterNetwork network;
@@ -92,26 +85,19 @@ public final class Cluster implements ServingCluster {
   private final BrokerWatch brokerWatch;
   private final RecurringTask leaderLog;
 
-  /** Both are empty in a process that is alone. */
+  /** These three are empty in a process that is alone. */
   private final Optional<ClusterLeaders> leaders;
 
   private final Optional<SpreadBrokers> spread;
+  private final Optional<ClusterOnNodes> onNodes;
   private volatile boolean restoredHere;
 
-  /**
-   * The parts that a cluster is given: its disk, clock, settings, memory bounds and address.
-   *
-   * @param nodes the nodes over which the brokers are spread; empty if all are in this process
-   */
-  record ClusterContext(
-      Disk disk,
-      ClusterClock clock,
-      BrokerSettings settings,
-      ClientMemory clientMemory,
-      DiskReserve reserve,
-      ServerAddress address,
-      Activity activity,
-      Optional<Nodes> nodes) {}
+  /** A split replaces this and the two lists, under the monitor, unless the cluster is closing. */
+  private volatile ClusterIdentity identity;
+
+  private volatile List<Broker> brokers;
+  private volatile List<ClusterDataGroup> dataGroups;
+  private boolean isClosing;
 
   private Cluster(
       ClusterIdentity identity,
@@ -125,6 +111,7 @@ public final class Cluster implements ServingCluster {
     this.context = context;
     this.clock = context.clock();
     this.network = network;
+    this.onNodes = context.nodes().map(nodes -> new ClusterOnNodes(this, nodes));
     this.upkeep = newUpkeep(scrubPace);
     this.leaders =
         context
@@ -140,7 +127,7 @@ public final class Cluster implements ServingCluster {
                         this::changed));
     this.metadata = new MetadataGroup(group(0), ClusterView.empty(), view -> changed());
     this.recovery = new MetadataRecovery(this, metadata, homes);
-    this.brokers = brokers(homes);
+    this.brokers = identity.brokers().stream().map(this::newBroker).toList();
     this.lifeCycle = new BrokerLifeCycle(identity.name(), network, this::changed);
     List<Broker> here = lifeCycle.brokers();
     this.places =
@@ -160,11 +147,11 @@ public final class Cluster implements ServingCluster {
             space,
             here,
             new BrokerRevival(
-                here, this::isSound, network.groups(), space, Descriptors::free, System::nanoTime),
+                here, this::isSound, network::groups, space, Descriptors::free, System::nanoTime),
             lifeCycle,
             this::changed);
     this.catalogWriter = new CatalogWriter(this, settings.catalogInterval(), context.activity());
-    this.dataGroups = newDataGroups();
+    this.dataGroups = network.groups().stream().skip(1).map(this::newDataGroup).toList();
     this.leaderLog = newLeaderLog();
   }
 
@@ -181,10 +168,69 @@ public final class Cluster implements ServingCluster {
             identity.clusterId(), ClusterLayout.groups(identity), context.activity());
 
     Cluster cluster = new Cluster(identity, context, scrubPace, homes, network);
-    for (GroupSpec group : network.groups()) {
-      cluster.group(group.number()).onLeadershipChange(cluster::changed);
-    }
+    network.groups().forEach(cluster::watchLeader);
     return cluster;
+  }
+
+  private void watchLeader(GroupSpec spec) {
+    group(spec.number()).onLeadershipChange(this::changed);
+    context
+        .nodes()
+        .ifPresent(nodes -> network.group(spec.number()).onLeadershipChange(nodes::tell));
+  }
+
+  /**
+   * Adds the brokers and the data groups of a split, unless they are known. Their homes start them.
+   */
+  void splitInto(ClusterIdentity larger) {
+    if (larger.dataGroups() > identity.dataGroups()) {
+      homes.splitInto(larger, ClusterLayout.groups(larger));
+      extend(larger, larger.brokers().stream().map(this::newBroker).toList());
+      spread.orElseThrow().moves().nudge();
+    }
+  }
+
+  private synchronized void extend(ClusterIdentity larger, List<Broker> all) {
+    int known = brokers.size();
+    if (all.size() <= known || isClosing) {
+      return;
+    }
+    brokers = Stream.concat(brokers.stream(), all.stream().skip(known)).toList();
+    space.extend(brokers.stream().map(Broker::directory).toList());
+    for (GroupSpec spec : ClusterLayout.groups(larger).subList(known + 1, all.size() + 1)) {
+      network.add(spec);
+      leaders.orElseThrow().add(spec);
+      dataGroups = Stream.concat(dataGroups.stream(), Stream.of(newDataGroup(spec))).toList();
+      leaders.orElseThrow().serve(spec.number());
+      watchLeader(spec);
+    }
+    identity = larger;
+  }
+
+  /**
+   * Has the metadata deal the partitions among the groups of a split, if it is led here and has not
+   * done so.
+   */
+  void dealPartitions() {
+    if (view().identity().filter(known -> known.dataGroups() < identity.dataGroups()).isPresent()
+        && network.group(0).leadership().isPresent()) {
+      var _ = submit(new MetadataCommand.SplitCells(identity), INITIALIZING_LIMIT);
+    }
+  }
+
+  @Override
+  public boolean allowsTransactions() {
+    return onNodes.map(ClusterOnNodes::allowsTransactions).orElse(true);
+  }
+
+  @Override
+  public Optional<Refusal> allowTransactions() {
+    return onNodes.flatMap(ClusterOnNodes::allowTransactions);
+  }
+
+  @Override
+  public boolean hasFinishedSplit(int size) {
+    return onNodes.filter(all -> all.hasFinishedSplit(size)).isPresent();
   }
 
   /** Returns a group, wherever its leader is. */
@@ -201,12 +247,18 @@ public final class Cluster implements ServingCluster {
     leaders.orElseThrow().hear(words);
   }
 
+  /** The data groups that a view names are there before anybody sees it. */
   private void publish(ClusterView view) {
+    view.identity().ifPresent(this::splitInto);
     metadata.publish(view);
   }
 
   private RecurringTask newLeaderLog() {
-    LeaderLog log = new LeaderLog(name(), network, number -> group(number).leadership());
+    LeaderLog log =
+        new LeaderLog(
+            name(),
+            network,
+            number -> number > dataGroups.size() ? Optional.empty() : group(number).leadership());
     return new RecurringTask(
         "leader-log-" + name(), LeaderLog.PAUSE, context.activity(), log::check);
   }
@@ -227,37 +279,23 @@ public final class Cluster implements ServingCluster {
         this::stores);
   }
 
-  /** Returns all groups but the metadata group, which is the first one. */
-  private static List<GroupSpec> dataGroups(ClusterNetwork network) {
-    return network.groups().subList(1, network.groups().size());
+  private Broker newBroker(BrokerIdentity broker) {
+    return new Broker(
+        broker,
+        homes.directory(broker.id()),
+        new ContextOfBrokers(),
+        settings.maxOpenFilesPerBroker());
   }
 
-  private List<Broker> brokers(BrokerHomes homes) {
-    Broker.BrokerContext ofBrokers = new ContextOfBrokers();
-    List<Broker> made = new ArrayList<>();
-    for (BrokerIdentity broker : identity.brokers()) {
-      made.add(
-          new Broker(
-              broker, homes.directory(broker.id()), ofBrokers, settings.maxOpenFilesPerBroker()));
-    }
-    return List.copyOf(made);
-  }
-
-  private List<ClusterDataGroup> newDataGroups() {
-    List<ClusterDataGroup> made = new ArrayList<>();
-    for (GroupSpec group : dataGroups(network)) {
-      List<Broker> replicas =
-          group.memberBrokerIds().stream().map(id -> brokers.get(id - 1)).toList();
-      made.add(
-          new ClusterDataGroup(
-              group.number(),
-              network.group(group.number()),
-              Accumulator.start(group(group.number()), AccumulatorLimits.production()),
-              replicas,
-              leaders.map(all -> all.dataGroup(group.number())),
-              space));
-    }
-    return List.copyOf(made);
+  private ClusterDataGroup newDataGroup(GroupSpec spec) {
+    int number = spec.number();
+    return new ClusterDataGroup(
+        number,
+        network.group(number),
+        Accumulator.start(group(number), AccumulatorLimits.production()),
+        spec.memberBrokerIds().stream().map(id -> brokers.get(id - 1)).toList(),
+        leaders.map(all -> all.dataGroup(number)),
+        space);
   }
 
   /**
@@ -436,6 +474,20 @@ public final class Cluster implements ServingCluster {
   }
 
   @Override
+  public ClusterDataGroup dataGroup(Topic topic, int partition) {
+    Topic now =
+        identity.parents() == 0
+            ? topic
+            : view().topic(topic.id()).filter(known -> known.hasPartition(partition)).orElse(topic);
+    return dataGroup(now.groupOfPartition().get(partition));
+  }
+
+  @Override
+  public int coordinators() {
+    return identity.coordinators();
+  }
+
+  @Override
   public PartitionWaiters waiters() {
     return waiters;
   }
@@ -463,10 +515,7 @@ public final class Cluster implements ServingCluster {
 
   /** Holds on all other nodes what is held here, for a minute. */
   public void shareHolds() {
-    context
-        .nodes()
-        .ifPresent(
-            nodes -> nodes.others().askAll(new SpreadClusters.HoldPartitions(id(), holds.held())));
+    onNodes.ifPresent(all -> all.share(holds));
   }
 
   /** Returns a refusal if there is no memory for so many more partitions. */
@@ -482,27 +531,7 @@ public final class Cluster implements ServingCluster {
     return context
         .clientMemory()
         .submit(this, command, () -> metadata.submit(command, timeout))
-        .then(result -> isSpread() ? shown(command, result) : Answer.ok(result));
-  }
-
-  /**
-   * Waits until the view here shows a change. Other nodes ask by themselves for what is new, so
-   * they are told only of what is changed or gone.
-   */
-  private Answer<MetadataResult> shown(MetadataCommand command, MetadataResult result) {
-    if (command instanceof MetadataCommand.AlterTopic
-        || command instanceof MetadataCommand.DeleteTopic
-        || command instanceof MetadataCommand.ReplaceQueue) {
-      context.nodes().orElseThrow().others().askAll(new SpreadClusters.ProveView(id()));
-    }
-    Answer<MetadataResult> shown =
-        LeaderWait.in(
-            this,
-            () -> provesView() ? Answer.ok(result) : Answer.refused(RefusalCode.NO_LEADER, ""));
-    return shown instanceof Answer.Ok
-        ? shown
-        : Answer.refused(
-            RefusalCode.NOT_COMMITTED, "the change was made, but this node has not heard of it");
+        .then(result -> isSpread() ? onNodes.get().shown(command, result) : Answer.ok(result));
   }
 
   private String recovering() {
@@ -566,6 +595,9 @@ public final class Cluster implements ServingCluster {
     if (lifeCycle.hasEnded()) {
       return;
     }
+    synchronized (this) {
+      isClosing = true;
+    }
     recovery.close();
     spread.ifPresent(own -> own.moves().close());
     brokerWatch.close();
@@ -617,18 +649,19 @@ public final class Cluster implements ServingCluster {
     @Override
     public ClusterMetadata newMetadata() {
       return new ClusterMetadata(
-          metadata::publish,
+          Cluster.this::publish,
           (before, entry) -> leaders.ifPresent(all -> all.applies(before, entry)));
     }
 
     @Override
     public PartitionStore newStore(int group, PartitionDirectories directories, OpenFiles files) {
+      var distant = dataGroup(group).distant().orElse(null);
       return new PartitionStore(
           group,
           context.disk(),
           directories,
           files,
-          new StoreListener(dataGroup(group).distant().orElse(null)),
+          new StoreListener(waiters, distant, identity.offsetsTopicId(), catalogWriter),
           context.clientMemory().producerMemory(),
           asking -> places.besides(group, asking));
     }
@@ -641,43 +674,6 @@ public final class Cluster implements ServingCluster {
     @Override
     public void brokerFailed(int brokerId) {
       lifeCycle.failed(brokers.get(brokerId - 1));
-    }
-  }
-
-  /** Wakes the readers and the catalog writer after a replica has applied an entry. */
-  private final class StoreListener implements PartitionListener {
-    private final @Nullable DistantGroup distant;
-
-    StoreListener(@Nullable DistantGroup distant) {
-      this.distant = distant;
-    }
-
-    /** In a process that is alone, whoever submits the change wakes the workers. */
-    @Override
-    public void queueChanged(UUID topicId, int partition) {
-      if (distant != null) {
-        waiters.wake(topicId, partition);
-        distant.changed(new PartitionId(topicId, partition));
-      }
-    }
-
-    @Override
-    public void appended(UUID topicId, int partition, long endOffset) {
-      waiters.wake(topicId, partition);
-      if (distant != null) {
-        distant.changed(new PartitionId(topicId, partition));
-      }
-      if (topicId.equals(identity.offsetsTopicId())) {
-        catalogWriter.nudge();
-      }
-    }
-
-    @Override
-    public void dropped(UUID topicId, int partition) {
-      if (distant != null) {
-        distant.dropped(new PartitionId(topicId, partition));
-      }
-      waiters.wake(topicId, partition);
     }
   }
 

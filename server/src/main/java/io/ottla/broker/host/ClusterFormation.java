@@ -257,7 +257,7 @@ final class ClusterFormation {
   private Cluster build(ClusterIdentity identity, Base base) {
     return Cluster.open(
         identity,
-        new Cluster.ClusterContext(
+        new ClusterContext(
             disk,
             base.clock(),
             config.settings(),
@@ -418,7 +418,8 @@ final class ClusterFormation {
         UUID.randomUUID(),
         brokers,
         nowMs,
-        nodes.isPresent() && wanted.brokers() > ClusterLayout.CELL_BROKERS);
+        nodes.isPresent() && wanted.brokers() > ClusterLayout.CELL_BROKERS,
+        List.of());
   }
 
   private NodeAddress addressOf(int node) {

@@ -142,6 +142,7 @@ final class MetadataGroup {
           MetadataCommand.AbandonRestore _,
           MetadataCommand.PutTopics _,
           MetadataCommand.SkipIds _,
+          MetadataCommand.SplitCells _,
           MetadataCommand.ReplaceQueue _ ->
           true;
       case MetadataCommand.AlterTopic _,

@@ -17,7 +17,11 @@ import io.ottla.broker.place.HomeNode;
 import io.ottla.broker.place.Move;
 import io.ottla.broker.place.TopologyChange;
 import io.ottla.broker.serve.BrokerEndpoint;
+import io.ottla.broker.store.PartitionStore;
+import io.ottla.broker.store.StoreSeeds;
 import io.ottla.disk.Disk;
+import io.ottla.metadata.ClusterIdentity;
+import io.ottla.replication.RaftBroker;
 import io.ottla.replication.group.GroupSpec;
 import io.ottla.replication.network.ClusterNetwork;
 import java.io.IOException;
@@ -60,9 +64,7 @@ final class SpreadBrokers implements MoveHost {
 
   void start() {
     links = nodes.connect(network);
-    network
-        .groups()
-        .forEach(group -> network.group(group.number()).onLeadershipChange(nodes::tell));
+
     moves.start();
   }
 
@@ -92,8 +94,10 @@ final class SpreadBrokers implements MoveHost {
                           number == 0 ? Optional.empty() : cluster.dataGroup(number).shortage())));
     }
     Map<Integer, BrokerWord> brokers = new HashMap<>();
+    // In this order: a broker has its home before it is here.
+    List<Broker> running = List.copyOf(cluster.places().here());
     List<HomeNode> homes = linked;
-    for (Broker broker : homes.isEmpty() ? List.<Broker>of() : cluster.places().here()) {
+    for (Broker broker : running) {
       brokers.put(
           broker.id(),
           new BrokerWord(
@@ -120,8 +124,16 @@ final class SpreadBrokers implements MoveHost {
   @Override
   public Optional<AgreedHomes> agreed() {
     DeploymentView view = nodes.view();
+    ClusterIdentity own = cluster.identity();
+    // Either may be the first to know of a split.
     return view.cluster(cluster.id())
-        .map(_ -> new AgreedHomes(view.appliedIndex(), view.topology()));
+        .map(DeploymentView.Listed::identity)
+        .map(
+            listed ->
+                new AgreedHomes(
+                    view.appliedIndex(),
+                    listed.dataGroups() < own.dataGroups() ? listed : own,
+                    view.topology()));
   }
 
   @Override
@@ -174,5 +186,22 @@ final class SpreadBrokers implements MoveHost {
   @Override
   public BrokerOffer connect(Move move) throws IOException {
     return new RemoteOffer(nodes.open(move.from(), "move/" + move.id()));
+  }
+
+  @Override
+  public StoreSeeds seeds(int broker, int group, int size) throws IOException {
+    Broker parent = cluster.brokers().get(broker - 1);
+    long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(1);
+    while (System.nanoTime() - deadlineNanos < 0) {
+      Optional<RaftBroker> raft = parent.raft();
+      Optional<StoreSeeds> seeds =
+          parent.store(group).map(PartitionStore::seeds).filter(found -> found.areOf(size));
+      if (raft.isPresent() && seeds.isPresent()) {
+        raft.get().neverReplay(group, seeds.get().index());
+        return seeds.get();
+      }
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
+    }
+    throw new IOException("data group %d has not split on broker %d yet".formatted(group, broker));
   }
 }

@@ -328,6 +328,8 @@ final class SpreadClusters implements AutoCloseable {
       deployment.listenOn(cluster, listed.kafkaPort().getAsInt());
     }
     cluster.initializeIfNew();
+    cluster.splitInto(listed.identity());
+    cluster.dealPartitions();
   }
 
   /** Takes a step for one cluster. Its failure is logged once, and keeps no other from its turn. */

@@ -4,6 +4,7 @@ import io.ottla.broker.identity.ClusterFile.Home;
 import io.ottla.broker.identity.ClusterFile.Stay;
 import io.ottla.broker.time.GuardedClock;
 import io.ottla.disk.Disk;
+import io.ottla.metadata.ClusterIdentity;
 import io.ottla.replication.group.GroupSpec;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -52,7 +53,7 @@ public final class BrokerHomes {
   private final Storage storage;
   private final ClusterFiles clusterFiles;
   private final BrokerFiles brokerFiles;
-  private final HomeInspector inspector;
+
   private final SetAside setAside;
   private final List<Path> dataDirectories;
 
@@ -60,6 +61,7 @@ public final class BrokerHomes {
   private final ReentrantLock lock = new ReentrantLock();
 
   private ClusterFile current;
+  private HomeInspector inspector;
 
   /** The brokers whose directories were made or found when the cluster was opened. */
   private final Set<Integer> first = new TreeSet<>();
@@ -219,6 +221,29 @@ public final class BrokerHomes {
         current = current.withKafkaPort(before);
         throw e;
       }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Takes the identity after a split, unless it is known. If it cannot be written now, the next
+   * write has it.
+   *
+   * @param groups all groups of the larger cluster
+   */
+  public void splitInto(ClusterIdentity larger, List<GroupSpec> groups) {
+    lock.lock();
+    try {
+      if (larger.brokers().size() > current.brokers().size()) {
+        current = current.splitInto(larger);
+        inspector = new HomeInspector(storage.disk(), dataDirectories, groups);
+        if (!hasEnded) {
+          write(current.state(), current.brokers());
+        }
+      }
+    } catch (IOException e) {
+      LOG.warn("the split cannot be written down yet: cluster={}", name(), e);
     } finally {
       lock.unlock();
     }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param version the version of the file format
  * @param revision a number that grows with each write. Of two copies, the one with the higher
  *     revision is valid.
- * @param identity the cluster's identity, which never changes
+ * @param identity the cluster's identity
  * @param brokers the home of each broker, with broker k as element k - 1
  * @param kafkaPort the first port for Kafka's clients, or one of the other choices of {@link
  *     KafkaPorts}
@@ -158,6 +158,18 @@ public record ClusterFile(
   ClusterFile next(ClusterStage newState, List<Home> homes) {
     return new ClusterFile(
         SealedJson.VERSION, revision + 1, newState, identity, homes, kafkaPort, recovered);
+  }
+
+  /**
+   * Returns the file after a split. A new broker lives in the data directory of its parent, whose
+   * files it links.
+   */
+  ClusterFile splitInto(ClusterIdentity larger) {
+    List<Home> homes = new ArrayList<>(brokers);
+    for (Home child : newHomes(larger).subList(brokers.size(), larger.brokers().size())) {
+      homes.add(child.movedTo(brokers.get((child.id() - 1) % brokers.size()).dataDirectory()));
+    }
+    return new ClusterFile(version, revision, state, larger, homes, kafkaPort, recovered);
   }
 
   ClusterFile withKafkaPort(int other) {

@@ -40,7 +40,11 @@ final class SealedJson<T extends Record> {
 
   private static final ObjectMapper JSON =
       JsonMapper.builder()
-          .injectableValues(new InjectableValues.Std().addValue("false", false))
+          .injectableValues(
+              new InjectableValues.Std()
+                  .addValue("false", false)
+                  .addValue("none", List.of())
+                  .addValue("zero", 0))
           .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
           .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
           .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
@@ -92,6 +96,10 @@ final class SealedJson<T extends Record> {
       int version = tree.path("version").asInt(0);
       if (version > VERSION) {
         throw new NewerFormatException(path, "version", version, VERSION);
+      }
+      int level = tree.findPath("format_level").asInt(FormatLevel.FIRST);
+      if (level > FormatLevel.NEWEST) {
+        throw new NewerFormatException(path, "format level", level, FormatLevel.NEWEST);
       }
       return Optional.of(JSON.treeToValue(tree, type));
     } catch (JacksonException e) {

@@ -5,13 +5,19 @@ import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.coordinate.ConsumerLookup;
 import io.ottla.broker.coordinate.ConsumerRegistration;
+import io.ottla.broker.coordinate.CoordinatorRunner;
 import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.coordinate.GroupRefusals;
 import io.ottla.broker.coordinate.LeaderBounds;
 import io.ottla.broker.coordinate.LeaderWait;
 import io.ottla.broker.offset.CommitRequest.PartitionOffset;
+import io.ottla.broker.sequence.ProducerClaim.ProducerKey;
+import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
+import io.ottla.broker.store.Outcome;
+import io.ottla.broker.transaction.OpenTransactions.HeldOffsets;
+import io.ottla.broker.transaction.TransactionChange.HoldOffsets;
 import io.ottla.groups.classic.ClassicRefusal;
 import io.ottla.groups.classic.ClassicReply;
 import io.ottla.groups.classic.ClassicReply.Acknowledged;
@@ -21,6 +27,7 @@ import io.ottla.groups.classic.ClassicRequest.RequestingMember;
 import io.ottla.groups.decision.LogBounds;
 import io.ottla.groups.state.CommittedOffset;
 import io.ottla.groups.state.Group;
+import io.ottla.groups.state.GroupRecord;
 import io.ottla.groups.state.GroupView;
 import io.ottla.groups.state.TopicPartition;
 import io.ottla.metadata.Topic;
@@ -31,11 +38,17 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** The commits of groups, as Kafka's clients make and read them. Thread-safe. */
 public final class GroupOffsets {
+  private static final int MOST_HELD_BYTES = 2 << 20;
+
   private final TopicDirectory directory;
   private final TopicDirectory described;
   private final GroupCoordinators coordinators;
@@ -89,6 +102,104 @@ public final class GroupOffsets {
 
   /** Commits the offsets that are valid. An answered commit is on the disks of a majority. */
   public Answer<CommitOutcome> commit(ServingCluster cluster, KafkaCommitRequest request) {
+    return checked(
+        cluster,
+        request,
+        commit ->
+            coordinators
+                .of(cluster, request.group())
+                .decide(s -> s.coordinators().commit(commit, s.topics(), s.nowMs()))
+                .then(granted -> Answer.ok(granted.value())));
+  }
+
+  /**
+   * Holds the valid offsets back until the transaction of this number ends (KIP-447). The member is
+   * checked again once they are held. So either its transaction has to abort, or each later owner
+   * of the partitions finds them held.
+   */
+  public Answer<CommitOutcome> hold(
+      ServingCluster cluster, KafkaCommitRequest request, ProducerKey producer, long number) {
+    CoordinatorRunner runner = coordinators.of(cluster, request.group());
+    DataGroup group = GroupCoordinators.dataGroupOf(cluster, request.group());
+    return checked(
+        cluster,
+        request,
+        commit ->
+            mayCommit(runner, commit)
+                .then(
+                    reply -> {
+                      if (!(reply instanceof ClassicReply.Ready) || commit.offsets().isEmpty()) {
+                        return Answer.ok(reply);
+                      }
+                      List<GroupRecord> records = new ArrayList<>();
+                      commit
+                          .offsets()
+                          .forEach(
+                              (partition, offset) ->
+                                  records.add(
+                                      new GroupRecord.OffsetSet(
+                                          commit.group(), partition, offset)));
+                      Optional<HeldOffsets> held =
+                          runner
+                              .entryOf(records)
+                              .filter(
+                                  entry ->
+                                      entry.remaining() <= MOST_HELD_BYTES
+                                          && cluster.groupRoom().hasRoomFor(entry.remaining()))
+                              .map(
+                                  entry ->
+                                      new HeldOffsets(
+                                          commit.group(),
+                                          new TreeSet<>(commit.offsets().keySet()),
+                                          entry));
+                      if (held.isEmpty()) {
+                        return Answer.ok(ClassicReply.refused(ClassicRefusal.GROUP_FULL));
+                      }
+                      return group
+                              .submit(new HoldOffsets(producer, number, held.get()))
+                              .equals(Outcome.DONE)
+                          ? mayCommit(runner, commit)
+                          : Answer.refused(RefusalCode.NOT_READY, "the offsets are not held yet");
+                    }));
+  }
+
+  /** Older producers do not say for which member they commit, and Kafka lets them. */
+  private static Answer<ClassicReply<Acknowledged>> mayCommit(
+      CoordinatorRunner runner, ClassicRequest.Commit commit) {
+    boolean isAnonymous = commit.generation() < 0 && commit.caller().memberId().isEmpty();
+    return runner
+        .decide(s -> s.coordinators().mayCommit(commit, s.topics(), s.nowMs()))
+        .then(
+            granted ->
+                Answer.ok(
+                    isAnonymous ? new ClassicReply.Ready<>(new Acknowledged()) : granted.value()));
+  }
+
+  /**
+   * Returns the partitions for which open transactions hold commits of a group; empty without a
+   * leader here. To be asked before {@link #fetch}.
+   */
+  public Optional<Set<CommittedPartition>> unstable(ServingCluster cluster, String group) {
+    return GroupCoordinators.dataGroupOf(cluster, group)
+        .ledHere()
+        .map(
+            led ->
+                led.transactions().open().heldFor(group).stream()
+                    .flatMap(
+                        held ->
+                            cluster
+                                .view()
+                                .topic(held.topicId())
+                                .map(
+                                    topic -> new CommittedPartition(topic.name(), held.partition()))
+                                .stream())
+                    .collect(Collectors.toSet()));
+  }
+
+  private Answer<CommitOutcome> checked(
+      ServingCluster cluster,
+      KafkaCommitRequest request,
+      Function<ClassicRequest.Commit, Answer<ClassicReply<Acknowledged>>> decide) {
     Optional<Refusal> refusal = refusal(cluster, request.group());
     if (refusal.isPresent()) {
       return Answer.refused(refusal.get());
@@ -114,10 +225,7 @@ public final class GroupOffsets {
     }
     var commit =
         new ClassicRequest.Commit(request.group(), request.caller(), request.generation(), offsets);
-    return coordinators
-        .of(cluster, request.group())
-        .decide(s -> s.coordinators().commit(commit, s.topics(), s.nowMs()))
-        .then(granted -> Answer.ok(new CommitOutcome(granted.value(), refusals)));
+    return decide.apply(commit).then(reply -> Answer.ok(new CommitOutcome(reply, refusals)));
   }
 
   /**

@@ -66,7 +66,7 @@ final class DirectoryCopy {
         disk.createDirectories(directory.resolve(file.path()));
       } else if (file.stamp() != 0 && copied.contains(file)) {
         pass.doneBytes += file.sizeBytes();
-      } else if (pass.copy(number, file)) {
+      } else if (pass.copy(number, file, isFinal)) {
         copied.add(file);
       } else if (isFinal) {
         throw new IOException("a file has arrived damaged: " + file.path());
@@ -92,8 +92,11 @@ final class DirectoryCopy {
       this.totalBytes = totalBytes;
     }
 
-    /** Returns whether each piece has the checksum that the other node has named. */
-    boolean copy(int number, OfferedFile file) throws IOException {
+    /**
+     * Returns whether all pieces are whole. Before the final pass, a new piece needs only one call,
+     * as its frame has a checksum.
+     */
+    boolean copy(int number, OfferedFile file, boolean isFinal) throws IOException {
       Path target = directory.resolve(file.path());
       boolean isEqual = true;
       try (DiskFile own =
@@ -104,12 +107,13 @@ final class DirectoryCopy {
         }
         for (long at = 0; at < file.sizeBytes() && isEqual; at += piece.capacity()) {
           int length = (int) Math.min(piece.capacity(), file.sizeBytes() - at);
-          int wanted = offer.checksum(list, number, at, length);
+          boolean compares = isFinal || at < own.sizeBytes();
+          int wanted = compares ? offer.checksum(list, number, at, length) : 0;
           int fetched = 0;
-          if (!has(own, at, length, wanted)) {
+          if (!compares || !has(own, at, length, wanted)) {
             fetched = offer.read(list, number, piece.clear().limit(length), at);
             own.write(piece.flip(), at);
-            isEqual = has(own, at, length, wanted);
+            isEqual = compares ? has(own, at, length, wanted) : fetched == length;
           }
           doneBytes += length;
           fetchedBytes += fetched;

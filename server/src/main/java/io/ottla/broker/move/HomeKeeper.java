@@ -66,8 +66,8 @@ final class HomeKeeper {
     Topology topology = agreed.topology();
     // A directory that has seen a later entry waits until this node has heard of it again.
     List<BrokerName> known =
-        cluster.brokers().stream()
-            .map(broker -> new BrokerName(cluster.clusterId(), broker.id()))
+        agreed.brokers().stream()
+            .filter(name -> !topology.isUnseeded(name))
             .filter(name -> !isAhead(homes.stay(name.broker()), agreed))
             .toList();
     Set<Integer> wereWhole = running.stream().filter(host::isWhole).collect(Collectors.toSet());
@@ -93,7 +93,7 @@ final class HomeKeeper {
       }
     } finally {
       running = staying;
-      host.run(staying, topology.homesOf(cluster.clusterId(), cluster.brokers().size()));
+      host.run(staying, topology.homesOf(cluster.clusterId(), agreed.cluster().brokers().size()));
     }
     boolean isSettled = true;
     for (BrokerName name : known) {
@@ -104,7 +104,7 @@ final class HomeKeeper {
         offer(move.get(), wereWhole.contains(name.broker()));
       }
     }
-    return isSettled;
+    return new BrokerSeeds(disk, homes, host).step(agreed) && isSettled;
   }
 
   private static boolean isAhead(Stay stay, AgreedHomes agreed) {

@@ -1,9 +1,12 @@
 package io.ottla.broker.move;
 
+import io.ottla.broker.place.BrokerName;
 import io.ottla.broker.place.HomeNode;
 import io.ottla.broker.place.Move;
 import io.ottla.broker.place.Topology;
 import io.ottla.broker.place.TopologyChange;
+import io.ottla.broker.store.StoreSeeds;
+import io.ottla.metadata.ClusterIdentity;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -11,8 +14,14 @@ import java.util.Set;
 
 /** What moves need of the node on which they run, for one cluster. Thread-safe. */
 public interface MoveHost {
-  /** The topology after the entry of this index. It is durable on this node. */
-  record AgreedHomes(long index, Topology topology) {}
+  /** A cluster and the topology after the entry of this index. It is durable on this node. */
+  record AgreedHomes(long index, ClusterIdentity cluster, Topology topology) {
+    List<BrokerName> brokers() {
+      return cluster.brokers().stream()
+          .map(broker -> new BrokerName(cluster.clusterId(), broker.id()))
+          .toList();
+    }
+  }
 
   /** The number of this node. */
   int node();
@@ -40,4 +49,13 @@ public interface MoveHost {
 
   /** Connects with the offer of a move's source. */
   BrokerOffer connect(Move move) throws IOException;
+
+  /**
+   * Returns the seeds that a parent's replica on this node has for a split. No start of that
+   * replica goes back behind them any more.
+   *
+   * @param size the number of brokers after the split
+   * @throws IOException if the replica does not have them within a moment
+   */
+  StoreSeeds seeds(int broker, int group, int size) throws IOException;
 }

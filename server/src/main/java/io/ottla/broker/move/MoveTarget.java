@@ -23,6 +23,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Copies the brokers of one cluster that move to this node. One thread at a time; any may ask for
@@ -34,9 +36,11 @@ import java.util.regex.Pattern;
  * }</pre>
  */
 final class MoveTarget {
+  private static final Logger LOG = LoggerFactory.getLogger(MoveTarget.class);
   private static final Pattern COPY =
       Pattern.compile("broker-(\\d+)\\.(arriving|arrived)-(\\d{1,18})");
   private static final long BYTES_PER_SECOND = 64L << 20;
+  private static final long LONGEST_BURST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** The broker stops once a pass has fetched less than this, or after so many passes. */
   private static final long LAST_BYTES = 256L << 20;
@@ -63,6 +67,10 @@ final class MoveTarget {
     this.homes = homes;
     this.host = host;
     this.isClosed = isClosed;
+  }
+
+  static Path arriving(Path place, long move) {
+    return place.resolveSibling(place.getFileName() + ".arriving-" + move);
   }
 
   static Path arrived(Path place, long move) {
@@ -93,21 +101,28 @@ final class MoveTarget {
 
   private void step(Move move) throws IOException, InterruptedException {
     Path place = homes.directory(move.name().broker());
-    Path arriving = place.resolveSibling(place.getFileName() + ".arriving-" + move.id());
+    Path arriving = arriving(place, move.id());
     DirectoryCopy copy = copies.computeIfAbsent(move.id(), _ -> new DirectoryCopy(disk, arriving));
     if (!move.isHanding()) {
+      requireWholeCell(move);
       try (BrokerOffer offer = host.connect(move)) {
-        int passes = 1;
-        while (copy.pass(offer, ++lists, false, progress(move)) > LAST_BYTES
-            && passes < MOST_PASSES) {
-          passes++;
+        long begunNanos = System.nanoTime();
+        long allBytes = 0;
+        long lastBytes = Long.MAX_VALUE;
+        for (int passes = 0; passes < MOST_PASSES && lastBytes > LAST_BYTES; passes++) {
+          lastBytes = copy.pass(offer, ++lists, false, progress(move));
+          allBytes += lastBytes;
         }
+        LOG.info(
+            "broker copied: cluster={} broker={} MiB={} ms={}",
+            cluster.name(),
+            move.name().broker(),
+            allBytes >> 20,
+            TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNanos));
       }
-      if (ClusterLayout.cell(move.name().broker()).stream().allMatch(host::isWhole)) {
-        host.submit(new HandOverMove(move.id()));
-        return;
-      }
-      throw new IOException("not all brokers of the cell have everything");
+      requireWholeCell(move);
+      host.submit(new HandOverMove(move.id()));
+      return;
     }
     // In this order: the keeper notes the stay before it renames the copy, which must not be made
     // again then.
@@ -123,6 +138,12 @@ final class MoveTarget {
     host.submit(new FinishMove(move.id()));
   }
 
+  private void requireWholeCell(Move move) throws IOException {
+    if (!ClusterLayout.cell(move.name().broker()).stream().allMatch(host::isWhole)) {
+      throw new IOException("not all brokers of the cell have everything");
+    }
+  }
+
   /** Keeps the pace while the broker runs. Once it stands still, the copy hurries. */
   private DirectoryCopy.CopyProgress progress(Move move) {
     AtomicLong dueNanos = new AtomicLong(System.nanoTime());
@@ -133,6 +154,8 @@ final class MoveTarget {
       }
       percents.merge(move.id(), (int) (doneBytes * 99 / totalBytes), Math::max);
       if (!move.isHanding()) {
+        // Time in which the copy has stalled is not made up for.
+        dueNanos.accumulateAndGet(System.nanoTime() - LONGEST_BURST_NANOS, Math::max);
         LockSupport.parkNanos(
             dueNanos.addAndGet(TimeUnit.SECONDS.toNanos(fetchedBytes) / BYTES_PER_SECOND)
                 - System.nanoTime());
@@ -145,7 +168,7 @@ final class MoveTarget {
     copies.keySet().removeIf(id -> topology.move(id).isEmpty());
     percents.keySet().retainAll(copies.keySet());
     for (Path parent :
-        cluster.brokers().stream()
+        agreed.cluster().brokers().stream()
             .map(broker -> homes.directory(broker.id()).getParent())
             .distinct()
             .toList()) {
@@ -155,7 +178,11 @@ final class MoveTarget {
           long id = Long.parseLong(name.group(3));
           HomeNode home =
               topology.home(new BrokerName(cluster.clusterId(), Integer.parseInt(name.group(1))));
-          if (id <= agreed.index() && topology.move(id).isEmpty() && home.since() != id) {
+          boolean isUnderWay =
+              id > agreed.index()
+                  || topology.move(id).isPresent()
+                  || topology.splits().stream().anyMatch(split -> split.id() == id);
+          if (!isUnderWay && (home.since() != id || name.group(2).equals("arriving"))) {
             disk.deleteTree(child);
           }
         }

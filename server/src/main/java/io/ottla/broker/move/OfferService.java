@@ -37,6 +37,12 @@ public record OfferService(BrokerOffer offer) implements PeerService {
     return LONGEST_BYTES;
   }
 
+  /** Reads of files would keep a carrier of virtual threads from requests. */
+  @Override
+  public boolean isBusy() {
+    return true;
+  }
+
   @Override
   public Answers connected() {
     return request -> {
@@ -66,11 +72,15 @@ public record OfferService(BrokerOffer offer) implements PeerService {
   }
 
   private Frame read(int list, int file, long position, int mostBytes) throws IOException {
-    ByteBuffer piece = ByteBuffer.allocate(Math.clamp(mostBytes, 0, BrokerOffer.PIECE_BYTES));
-    int count = offer.read(list, file, piece, Math.max(0, position));
-    Frame answer = Frame.allocate(READ, count);
-    answer.body().put(piece.flip());
-    return answer;
+    int wanted = Math.clamp(mostBytes, 0, BrokerOffer.PIECE_BYTES);
+    Frame whole = Frame.allocate(READ, wanted);
+    int count = offer.read(list, file, whole.body(), Math.max(0, position));
+    if (count == wanted) {
+      return whole;
+    }
+    byte[] rest = new byte[count];
+    whole.body().get(rest);
+    return Frame.of(READ, rest);
   }
 
   private Frame checksum(int list, int file, long position, int bytes) throws IOException {

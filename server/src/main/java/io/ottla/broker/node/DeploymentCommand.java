@@ -18,7 +18,8 @@ import java.util.UUID;
  *
  * @param id the cluster that is meant, the node that takes another one's place, or the digest of
  *     the tokens that are replaced
- * @param identity the cluster to create; its number counts only if it is still free
+ * @param identity the cluster to create, or the cluster after a split. A new one's number counts
+ *     only if it is still free
  * @param node the number of the node that is meant; 0 if none is
  * @param tokens the new content of the file of tokens
  * @param kafkaPort the choice of ports for Kafka's clients, as {@link KafkaPorts} has it
@@ -47,7 +48,9 @@ record DeploymentCommand(
     /** Replaces the tokens, if they are still those that the sender knew. */
     TOKENS,
     /** Changes the topology. */
-    PLACE
+    PLACE,
+    /** Gives a cluster more brokers, and begins the split of its cells. */
+    SPLIT
   }
 
   private static DeploymentCommand of(CommandKind kind, UUID id, int node) {
@@ -77,6 +80,17 @@ record DeploymentCommand(
         Optional.empty(),
         OptionalInt.empty(),
         Optional.of(change));
+  }
+
+  static DeploymentCommand split(ClusterIdentity larger, TopologyChange.BeginSplit begin) {
+    return new DeploymentCommand(
+        CommandKind.SPLIT,
+        larger.clusterId(),
+        Optional.of(larger),
+        0,
+        Optional.empty(),
+        OptionalInt.empty(),
+        Optional.of(begin));
   }
 
   static DeploymentCommand listenOn(UUID id, int kafkaPort) {

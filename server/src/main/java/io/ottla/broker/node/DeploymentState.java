@@ -78,6 +78,15 @@ final class DeploymentState implements ReplicatedState {
         result = refusal(command.change().orElseThrow()).orElse(result);
         next = result.refusal().isEmpty() ? placed(command, entry) : view;
       }
+      case SPLIT -> {
+        if (!view.cluster(command.id()).map(Listed::identity).equals(command.identity())) {
+          result = refusal(command.change().orElseThrow()).orElse(result);
+          next =
+              result.refusal().isEmpty()
+                  ? placed(command, entry).splitInto(command.identity().orElseThrow())
+                  : view;
+        }
+      }
       case DELETE -> next = isListed(command) ? view.without(command.id()) : view;
       case LISTEN -> next = view.listeningOn(command.id(), command.kafkaPort());
       case MADE -> next = view.madeOn(command.id(), command.node());

@@ -154,6 +154,11 @@ public record DeploymentView(
         });
   }
 
+  DeploymentView splitInto(ClusterIdentity larger) {
+    return withCluster(
+        larger.clusterId(), each -> new Listed(larger, each.madeOn(), each.kafkaPort()));
+  }
+
   DeploymentView listeningOn(UUID id, OptionalInt kafkaPort) {
     return withCluster(id, each -> new Listed(each.identity(), each.madeOn(), kafkaPort));
   }

@@ -60,6 +60,7 @@ final class NodeAdmission {
       if (stopping.getAsBoolean()) {
         throw new IOException("stopped before the node belonged to a deployment");
       }
+      ViewWord.requireReadable(watch.all());
       Founding.FoundingStep step = founding.step(file, watch.words());
       file = step.file();
       String what = file.hasDeployment() ? step.waitsFor() : step.waitsFor() + watch.whySilent();

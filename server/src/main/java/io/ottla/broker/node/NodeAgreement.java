@@ -1,5 +1,6 @@
 package io.ottla.broker.node;
 
+import io.ottla.broker.identity.FormatLevel;
 import io.ottla.broker.identity.NodeFiles;
 import io.ottla.broker.layout.ClusterLayout;
 import io.ottla.broker.node.DeploymentGroup.AppliedCommand;
@@ -46,7 +47,10 @@ final class NodeAgreement implements AutoCloseable {
   private final AgreedView agreed;
   private final NodeLinks links;
   private final SharedProof proof = new SharedProof(this::prove);
-  private final CountDownLatch ended = new CountDownLatch(1);
+
+  /** Open while the thread does not run. */
+  private volatile CountDownLatch ended = new CountDownLatch(0);
+
   private ViewWord said = ViewWord.NONE;
   private volatile boolean hasCaughtUp;
   private volatile boolean closed;
@@ -65,6 +69,7 @@ final class NodeAgreement implements AutoCloseable {
     prepare(view());
     startVote();
     calls.answer(NodeCalls.NodeCall.SUBMIT, this::submitForAnother);
+    ended = new CountDownLatch(1);
     Loop.on(Thread.ofPlatform().daemon(), "agreed-view", this::turn).start();
   }
 
@@ -159,7 +164,12 @@ final class NodeAgreement implements AutoCloseable {
             .map(own -> OptionalLong.of(own.since()))
             .orElse(OptionalLong.empty());
     return new ViewWord(
-        view().appliedIndex(), wholeVote, group.leadingTerm(), view().topology().removed());
+        view().appliedIndex(),
+        wholeVote,
+        group.leadingTerm(),
+        view().topology().removed(),
+        view().topology().formatLevel(),
+        FormatLevel.NEWEST);
   }
 
   /**

@@ -1,7 +1,9 @@
 package io.ottla.broker.node;
 
+import io.ottla.broker.identity.FormatLevel;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.InjectableValues;
@@ -13,7 +15,12 @@ import tools.jackson.databind.json.JsonMapper;
 final class NodeJson {
   private static final ObjectMapper JSON =
       JsonMapper.builder()
-          .injectableValues(new InjectableValues.Std().addValue("false", false))
+          .injectableValues(
+              new InjectableValues.Std()
+                  .addValue("false", false)
+                  .addValue("none", List.of())
+                  .addValue("zero", 0)
+                  .addValue("first", FormatLevel.FIRST))
           .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
           .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
           .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)

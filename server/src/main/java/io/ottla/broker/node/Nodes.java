@@ -2,6 +2,7 @@ package io.ottla.broker.node;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.ottla.broker.identity.FormatLevel;
 import io.ottla.broker.identity.NodeFile;
 import io.ottla.broker.identity.NodeFiles;
 import io.ottla.broker.layout.ClusterLayout;
@@ -143,11 +144,10 @@ public final class Nodes implements AutoCloseable {
       nodes.startAgreement();
       Loop.on(Thread.ofVirtual(), "node-witness", nodes::witnessTurn).start();
       nodes.awaitClocks();
+      ViewWord.requireReadable(nodes.words().values());
       return nodes;
     } catch (IOException | InterruptedException | RuntimeException e) {
-      nodes.endWrites();
-      nodes.watch.close();
-      nodes.server.close();
+      nodes.close();
       throw e;
     }
   }
@@ -513,6 +513,44 @@ public final class Nodes implements AutoCloseable {
         : planner.placement().ofNewCluster(brokers / ClusterLayout.CELL_BROKERS);
   }
 
+  /**
+   * Makes sure that all nodes may write the formats of a {@link FormatLevel}. Older builds cannot
+   * come back after this.
+   *
+   * @throws CommandRefusedException if a node does not say that it reads them
+   */
+  public void requireLevel(int level) throws IOException, InterruptedException {
+    if (view().topology().formatLevel() < level) {
+      Map<Integer, NodeWord> words = words();
+      List<Integer> older =
+          ids().stream()
+              .filter(node -> !words.containsKey(node) || words.get(node).view().reads() < level)
+              .toList();
+      if (!older.isEmpty()) {
+        throw new CommandRefusedException(
+            "all nodes must run a build that reads format level %d: start or upgrade the nodes %s"
+                .formatted(level, older));
+      }
+      change(new TopologyChange.RaiseLevel(level));
+    }
+  }
+
+  /**
+   * Begins to split the cells of a cluster, which has this identity from then on.
+   *
+   * @throws CommandRefusedException if that is not possible now
+   */
+  public void split(ClusterIdentity larger) throws IOException, InterruptedException {
+    var begin =
+        new TopologyChange.BeginSplit(larger.clusterId(), larger.parents(), larger.dataGroups());
+    Optional<String> objection = planner.placement().objection(begin);
+    if (objection.isPresent()) {
+      throw new CommandRefusedException(objection.get());
+    }
+    requireLevel(FormatLevel.SPLITS);
+    submit(DeploymentCommand.split(larger, begin));
+  }
+
   /** Changes the topology. Then this node's view has the change. */
   public void change(TopologyChange change) throws IOException, InterruptedException {
     submit(DeploymentCommand.place(change));
@@ -599,7 +637,9 @@ public final class Nodes implements AutoCloseable {
   @Override
   public void close() throws IOException {
     planning.close();
-    agreement().close();
+    if (agreement != null) {
+      agreement.close();
+    }
     endWrites();
     watch.close();
     links.forEach(NodeLinks::close);

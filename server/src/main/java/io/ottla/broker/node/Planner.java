@@ -4,21 +4,19 @@ import io.ottla.broker.identity.NodeFile;
 import io.ottla.broker.layout.ClusterLayout;
 import io.ottla.broker.place.BrokerName;
 import io.ottla.broker.place.HomeNode;
-import io.ottla.broker.place.Move;
 import io.ottla.broker.place.NodeRoom;
 import io.ottla.broker.place.Placement;
 import io.ottla.broker.place.Placement.Presence;
 import io.ottla.broker.place.Placement.SeenBroker;
 import io.ottla.broker.place.Placement.SeenNode;
+import io.ottla.broker.place.StepWatch;
 import io.ottla.broker.place.Topology;
 import io.ottla.broker.place.TopologyChange;
 import io.ottla.broker.place.TopologyChange.AddNode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -33,7 +31,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Planner {
   private static final Logger LOG = LoggerFactory.getLogger(Planner.class);
-  private static final Duration LONGEST_HANDING = Duration.ofMinutes(5);
+
   private static final Duration AWAY_AFTER = Duration.ofSeconds(10);
 
   private final Nodes nodes;
@@ -46,8 +44,7 @@ final class Planner {
    */
   private final Map<Integer, Long> heardNanos = new ConcurrentHashMap<>();
 
-  /** When each move was first seen with its broker stopped. */
-  private final Map<Move, Long> handingNanos = new HashMap<>();
+  private final StepWatch steps = new StepWatch();
 
   private long stepNanos = System.nanoTime();
 
@@ -65,7 +62,11 @@ final class Planner {
     if (!nodes.isLeading() || !nodes.isWhole() || nodes.count() < ClusterLayout.CELL_BROKERS) {
       return;
     }
-    Optional<TopologyChange> change = newcomer().or(this::overdue).or(() -> placement().next());
+    Placement placement = placement();
+    Optional<TopologyChange> change =
+        newcomer()
+            .or(() -> steps.due(nodes.view().topology(), placement::canSpareSeeds, stepNanos))
+            .or(placement::next);
     try {
       if (change.isPresent()) {
         nodes.change(change.get());
@@ -76,19 +77,6 @@ final class Planner {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-  }
-
-  /** A target whose disk hangs still answers. It must not keep a cell at two replicas. */
-  private Optional<TopologyChange> overdue() {
-    List<Move> handing = nodes.view().topology().moves().stream().filter(Move::isHanding).toList();
-    handingNanos.keySet().retainAll(handing);
-    return handing.stream()
-        .filter(
-            move ->
-                stepNanos - handingNanos.computeIfAbsent(move, _ -> stepNanos)
-                    > LONGEST_HANDING.toNanos())
-        .findFirst()
-        .map(move -> new TopologyChange.WithdrawMove(move.id()));
   }
 
   /** While a node is missing, a new one may be meant to take its place. A person says so then. */
@@ -102,6 +90,7 @@ final class Planner {
                     && !file.nodes().contains(word.uuid())
                     && word.growth().equals(GrowthWord.NONE))
         .filter(word -> !Collections.disjoint(word.join(), watch.addressesIn(file.deploymentId())))
+        .filter(word -> word.view().reads() >= nodes.view().topology().formatLevel())
         .filter(_ -> members.keySet().containsAll(nodes.ids()) && nodes.count() < Nodes.MOST)
         .findFirst()
         .map(word -> new AddNode(file.nodes().size() + 1, word.uuid()));

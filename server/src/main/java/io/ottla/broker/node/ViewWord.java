@@ -1,5 +1,10 @@
 package io.ottla.broker.node;
 
+import com.fasterxml.jackson.annotation.JacksonInject;
+import com.fasterxml.jackson.annotation.OptBoolean;
+import io.ottla.broker.identity.FormatLevel;
+import java.io.IOException;
+import java.util.Collection;
 import java.util.OptionalLong;
 import java.util.Set;
 
@@ -9,7 +14,29 @@ import java.util.Set;
  * @param index the last entry whose view is durable there, and which the node acts on
  * @param wholeVote the stay of the node's vote, if its replica has all that was agreed on
  * @param leadingTerm the term in which the node leads; 0 if it does not
+ * @param formatLevel the {@link FormatLevel} of its view
+ * @param reads the highest level that its build reads
  */
-record ViewWord(long index, OptionalLong wholeVote, long leadingTerm, Set<Integer> removed) {
-  static final ViewWord NONE = new ViewWord(-1, OptionalLong.empty(), 0, Set.of());
+record ViewWord(
+    long index,
+    OptionalLong wholeVote,
+    long leadingTerm,
+    Set<Integer> removed,
+    @JacksonInject(value = "zero", useInput = OptBoolean.TRUE) int formatLevel,
+    @JacksonInject(value = "first", useInput = OptBoolean.TRUE) int reads) {
+  static final ViewWord NONE =
+      new ViewWord(-1, OptionalLong.empty(), 0, Set.of(), FormatLevel.FIRST, FormatLevel.NEWEST);
+
+  /** Throws if another node says that the deployment has formats which this build cannot read. */
+  static void requireReadable(Collection<NodeWord> words) throws IOException {
+    int level =
+        words.stream()
+            .mapToInt(word -> word.view().formatLevel())
+            .reduce(FormatLevel.FIRST, Math::max);
+    if (level > FormatLevel.NEWEST) {
+      throw new IOException(
+          "the other nodes use format level %d, and this build reads up to %d: upgrade this node"
+              .formatted(level, FormatLevel.NEWEST));
+    }
+  }
 }

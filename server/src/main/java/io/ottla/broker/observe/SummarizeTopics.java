@@ -13,6 +13,7 @@ import io.ottla.broker.store.PartitionReader.Extent;
 import io.ottla.groups.state.Group;
 import io.ottla.metadata.Topic;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,12 +46,13 @@ public final class SummarizeTopics {
 
   private List<TopicSummary> all(ServingCluster cluster) {
     Optional<Interval> last = lastHour.measured().last();
+    Collection<Topic> topics = cluster.view().topics(); // before the groups, which may split
     List<Optional<PartitionReader>> readers = new ArrayList<>();
     for (DataGroup group : cluster.dataGroups()) {
       readers.add(group.anyReader());
     }
     Map<String, Long> lags = lags(cluster);
-    return cluster.view().topics().stream()
+    return topics.stream()
         .filter(topic -> directory.permit().coversTopic(cluster.name(), topic.name()))
         .map(topic -> summary(cluster, topic, readers, last, lags.get(topic.name())))
         .toList();

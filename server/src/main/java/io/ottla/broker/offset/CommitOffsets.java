@@ -5,7 +5,7 @@ import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.coordinate.ConsumerLookup;
 import io.ottla.broker.coordinate.ConsumerLookup.FoundConsumer;
 import io.ottla.broker.coordinate.CoordinatorRunner;
-import io.ottla.broker.coordinate.CoordinatorRunner.GrantedValue;
+import io.ottla.broker.coordinate.CoordinatorRunner.DecisionContext;
 import io.ottla.broker.coordinate.GroupCoordinators;
 import io.ottla.broker.coordinate.GroupRefusals;
 import io.ottla.broker.coordinate.LeaderBounds;
@@ -17,6 +17,7 @@ import io.ottla.groups.GroupReply;
 import io.ottla.groups.GroupRequest;
 import io.ottla.groups.GroupRequest.Target;
 import io.ottla.groups.cursor.Cursor;
+import io.ottla.groups.decision.Decision;
 import io.ottla.groups.decision.LogBounds;
 import io.ottla.groups.state.GroupView;
 import io.ottla.groups.state.TopicPartition;
@@ -74,36 +75,72 @@ public final class CommitOffsets {
 
   private Answer<CommitResult> commitNow(CommitRequest request) {
     return switch (request) {
-      case CommitRequest.Position(long consumerId) ->
-          consumers.find(consumerId).then(this::commitPosition);
-      case CommitRequest.UpToCursor(long consumerId, String cursor) ->
-          consumers.find(consumerId).then(found -> commitCursor(found, cursor));
-      case CommitRequest.Offsets(long consumerId, List<PartitionOffset> offsets) ->
-          consumers.find(consumerId).then(found -> commitOffsets(found, offsets));
+      case CommitRequest.ByConsumer asked ->
+          plan(asked)
+              .then(
+                  plan ->
+                      plan.runner()
+                          .decide(plan.decision())
+                          .then(granted -> Answer.ok(plan.result(granted.value()))));
       case CommitRequest.Reset asked -> reset.reset(asked);
     };
   }
 
-  private Answer<CommitResult> commitPosition(FoundConsumer found) {
-    var commit = new GroupRequest.CommitPosition(found.consumer().group(), found.memberId());
-    return runner(found)
-        .decide(s -> s.coordinator().commit(commit, s.topics(), s.bounds(), s.nowMs()))
-        .then(granted -> result(found, granted));
+  /**
+   * A consumer's commit that is checked, and not decided yet.
+   *
+   * @param partitions the number of partitions that the request names
+   */
+  public record PlannedCommit(
+      FoundConsumer found,
+      CoordinatorRunner runner,
+      int partitions,
+      Function<DecisionContext, Decision<GroupReply.Committed>> decision) {
+    public CommitResult result(GroupReply.Committed reply) {
+      return new CommitResult(
+          OptionalLong.of(found.consumer().id()), found.consumer().group(), committed(reply));
+    }
   }
 
-  private Answer<CommitResult> commitCursor(FoundConsumer found, String text) {
+  public Answer<PlannedCommit> plan(CommitRequest.ByConsumer request) {
+    return consumers
+        .find(request.consumerId())
+        .then(
+            found ->
+                switch (request) {
+                  case CommitRequest.Position _ -> planPosition(found);
+                  case CommitRequest.UpToCursor(_, String cursor) -> planCursor(found, cursor);
+                  case CommitRequest.Offsets(_, List<PartitionOffset> offsets) ->
+                      planOffsets(found, offsets);
+                });
+  }
+
+  private Answer<PlannedCommit> planPosition(FoundConsumer found) {
+    var commit = new GroupRequest.CommitPosition(found.consumer().group(), found.memberId());
+    return Answer.ok(
+        new PlannedCommit(
+            found,
+            runner(found),
+            0,
+            s -> s.coordinator().commit(commit, s.topics(), s.bounds(), s.nowMs())));
+  }
+
+  private Answer<PlannedCommit> planCursor(FoundConsumer found, String text) {
     Optional<Cursor> cursor = Cursor.decode(text);
     if (cursor.isEmpty()) {
       return Answer.refused(Refusal.invalid("cursor", "the cursor is not one that an answer gave"));
     }
     var commit =
         new GroupRequest.CommitCursor(found.consumer().group(), found.memberId(), cursor.get());
-    return runner(found)
-        .decide(s -> s.coordinator().commit(commit, s.topics(), s.bounds(), s.nowMs()))
-        .then(granted -> result(found, granted));
+    return Answer.ok(
+        new PlannedCommit(
+            found,
+            runner(found),
+            cursor.get().places().size(),
+            s -> s.coordinator().commit(commit, s.topics(), s.bounds(), s.nowMs())));
   }
 
-  private Answer<CommitResult> commitOffsets(FoundConsumer found, List<PartitionOffset> offsets) {
+  private Answer<PlannedCommit> planOffsets(FoundConsumer found, List<PartitionOffset> offsets) {
     return LeaderWait.in(
             found.cluster(), () -> targets(offsets, name -> topicOf(found, runner(found), name)))
         .then(
@@ -112,9 +149,13 @@ public final class CommitOffsets {
               var commit =
                   new GroupRequest.CommitOffsets(
                       found.consumer().group(), found.memberId(), targets);
-              return runner(found).decide(s -> s.coordinator().commit(commit, bounds, s.nowMs()));
-            })
-        .then(granted -> result(found, granted));
+              return Answer.ok(
+                  new PlannedCommit(
+                      found,
+                      runner(found),
+                      targets.size(),
+                      s -> s.coordinator().commit(commit, bounds, s.nowMs())));
+            });
   }
 
   private CoordinatorRunner runner(FoundConsumer found) {
@@ -189,15 +230,6 @@ public final class CommitOffsets {
                 "metadata",
                 "metadata must have at most " + PartitionOffset.MAX_METADATA_BYTES + " bytes"))
         : ConsumerLookup.outOfRange(topic, offset.partition());
-  }
-
-  private static Answer<CommitResult> result(
-      FoundConsumer found, GrantedValue<GroupReply.Committed> granted) {
-    return Answer.ok(
-        new CommitResult(
-            OptionalLong.of(found.consumer().id()),
-            found.consumer().group(),
-            committed(granted.value())));
   }
 
   static List<Committed> committed(GroupReply.Committed reply) {

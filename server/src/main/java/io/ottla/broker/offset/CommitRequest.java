@@ -6,17 +6,22 @@ import java.util.Optional;
 
 /** A request of {@code POST /offset}. */
 public sealed interface CommitRequest {
+  /** A commit of one consumer. */
+  sealed interface ByConsumer extends CommitRequest {
+    long consumerId();
+  }
+
   /** Commits everything that the consumer was given so far. */
-  record Position(long consumerId) implements CommitRequest {}
+  record Position(long consumerId) implements ByConsumer {}
 
   /** Commits the events of the answer with this cursor, and of the answers before it. */
-  record UpToCursor(long consumerId, String cursor) implements CommitRequest {}
+  record UpToCursor(long consumerId, String cursor) implements ByConsumer {}
 
   /**
    * Commits exactly these offsets. Unlike a commit by position or cursor, this one may lower a
    * committed offset.
    */
-  record Offsets(long consumerId, List<PartitionOffset> offsets) implements CommitRequest {}
+  record Offsets(long consumerId, List<PartitionOffset> offsets) implements ByConsumer {}
 
   /**
    * Resets the offsets of a group without active members. Exactly one of {@code to} and {@code

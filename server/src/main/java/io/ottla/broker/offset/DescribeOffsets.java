@@ -18,7 +18,7 @@ import io.ottla.broker.serve.Permit;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.broker.store.PartitionReader;
-import io.ottla.broker.store.PartitionReader.Extent;
+import io.ottla.broker.store.PartitionReader.Range;
 import io.ottla.groups.state.CommittedOffset;
 import io.ottla.groups.state.Group;
 import io.ottla.groups.state.TopicPartition;
@@ -161,10 +161,10 @@ public final class DescribeOffsets {
           || !permit.coversTopicIn(cluster.name(), topic.get().name(), seen.group().name())) {
         continue;
       }
-      Optional<Extent> extent =
+      Optional<Range> range =
           reader(bounds, partition)
-              .flatMap(reader -> reader.extent(partition.topicId(), partition.partition()));
-      if (extent.isEmpty()) {
+              .flatMap(reader -> reader.stableRange(partition.topicId(), partition.partition()));
+      if (range.isEmpty()) {
         Refusal refusal = GroupRefusals.noLeader(GroupRefusals.name(partition, cluster.view()));
         return Answer.refused(refusal);
       }
@@ -173,8 +173,7 @@ public final class DescribeOffsets {
           committed
               .map(c -> OptionalLong.of(bounds.stillIs(partition, c)))
               .orElse(OptionalLong.empty());
-      progress.add(
-          progress(bounds, topic.get(), partition, extent.get(), entry.getValue(), offset));
+      progress.add(progress(bounds, topic.get(), partition, range.get(), entry.getValue(), offset));
     }
     progress.sort(
         Comparator.comparing(PartitionProgress::topic)
@@ -186,18 +185,18 @@ public final class DescribeOffsets {
       LeaderBounds leaders,
       Topic topic,
       TopicPartition partition,
-      Extent extent,
+      Range range,
       OptionalLong position,
       OptionalLong committed) {
-    long doneUpTo = Math.max(committed.orElse(0), extent.startOffset());
+    long doneUpTo = Math.max(committed.orElse(0), range.startOffset());
     return new PartitionProgress(
         topic.name(),
         partition.partition(),
         position,
         committed,
-        extent.endOffset(),
-        Math.max(0, extent.endOffset() - doneUpTo),
-        doneUpTo < extent.endOffset() ? ageMs(leaders, partition, doneUpTo) : OptionalLong.of(0));
+        range.endOffset(),
+        Math.max(0, range.endOffset() - doneUpTo),
+        doneUpTo < range.endOffset() ? ageMs(leaders, partition, doneUpTo) : OptionalLong.of(0));
   }
 
   /** Returns about the age of the first event from an offset on; empty if it cannot be read. */

@@ -121,6 +121,35 @@ public final class Placement {
     return Optional.of(all);
   }
 
+  /** Returns why a split must not begin now; empty if it may. */
+  public Optional<String> objection(TopologyChange.BeginSplit split) {
+    for (int node : nodes.keySet()) {
+      List<BrokerName> parents =
+          held.get(node).stream().filter(name -> name.cluster().equals(split.cluster())).toList();
+      int needed = held.get(node).size() + parents.size() * (split.brokers() / split.parents() - 1);
+      if (!parents.stream().allMatch(name -> brokers.get(name).isWhole())) {
+        return Optional.of(
+            "all brokers must run and have everything, and one of node %d does not"
+                .formatted(node));
+      }
+      if (!parents.isEmpty() && needed > room(node).mostBrokers()) {
+        return Optional.of(
+            "node %d would have %d brokers, and has memory for %d: add nodes, split in smaller steps, or use --memory"
+                .formatted(node, needed, room(node).mostBrokers()));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Returns whether each new broker that has no seed yet could be rebuilt from the rest of its
+   * cell.
+   */
+  public boolean canSpareSeeds(Split split) {
+    return split.unseeded().stream()
+        .allMatch(broker -> areOthersWhole(new BrokerName(split.cluster(), broker)));
+  }
+
   /** Returns the next change; empty if all is well, or nothing can be done now. */
   public Optional<TopologyChange> next() {
     Optional<TopologyChange> withdrawal =
@@ -166,6 +195,7 @@ public final class Placement {
 
   private boolean mayGo(BrokerName name) {
     return topology.moves().stream().noneMatch(move -> move.name().sharesCell(name))
+        && topology.splitOf(name.cluster()).isEmpty()
         && areOthersWhole(name)
         && (isRemade(name) || (brokers.get(name).isWhole() && isFree(topology.home(name).node())));
   }

@@ -1,11 +1,19 @@
 package io.ottla.broker.place;
 
+import com.fasterxml.jackson.annotation.JacksonInject;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.OptBoolean;
+import io.ottla.broker.identity.FormatLevel;
 import io.ottla.broker.layout.ClusterLayout;
 import io.ottla.broker.place.TopologyChange.AddNode;
 import io.ottla.broker.place.TopologyChange.BeginMove;
+import io.ottla.broker.place.TopologyChange.BeginSplit;
 import io.ottla.broker.place.TopologyChange.DrainNode;
 import io.ottla.broker.place.TopologyChange.FinishMove;
+import io.ottla.broker.place.TopologyChange.FinishSplit;
 import io.ottla.broker.place.TopologyChange.HandOverMove;
+import io.ottla.broker.place.TopologyChange.NoteSeeds;
+import io.ottla.broker.place.TopologyChange.RaiseLevel;
 import io.ottla.broker.place.TopologyChange.RemakeBroker;
 import io.ottla.broker.place.TopologyChange.RemoveNode;
 import io.ottla.broker.place.TopologyChange.SettleCluster;
@@ -29,16 +37,30 @@ import java.util.stream.IntStream;
  *
  * @param joined the nodes that came after the founding, by number
  * @param homes the homes by cluster and broker. Broker k is on node k unless it is named here
+ * @param formatLevel the {@link FormatLevel} that all nodes read
  */
 public record Topology(
     SortedMap<Integer, UUID> joined,
     Set<Integer> draining,
     Set<Integer> removed,
     SortedMap<UUID, SortedMap<Integer, HomeNode>> homes,
-    List<Move> moves) {
+    List<Move> moves,
+    @JacksonInject(value = "none", useInput = OptBoolean.TRUE)
+        @JsonInclude(JsonInclude.Include.NON_EMPTY)
+        List<Split> splits,
+    @JacksonInject(value = "zero", useInput = OptBoolean.TRUE)
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+        int formatLevel) {
   /** The topology of a deployment as it was founded. */
   public static final Topology FOUNDED =
-      new Topology(new TreeMap<>(), new TreeSet<>(), new TreeSet<>(), new TreeMap<>(), List.of());
+      new Topology(
+          new TreeMap<>(),
+          new TreeSet<>(),
+          new TreeSet<>(),
+          new TreeMap<>(),
+          List.of(),
+          List.of(),
+          FormatLevel.FIRST);
 
   public HomeNode home(BrokerName name) {
     HomeNode named =
@@ -58,6 +80,17 @@ public record Topology(
     return ClusterLayout.cell(name.broker()).stream()
         .map(broker -> home(new BrokerName(name.cluster(), broker)))
         .toList();
+  }
+
+  public Optional<Split> splitOf(UUID cluster) {
+    return splits.stream().filter(split -> split.cluster().equals(cluster)).findAny();
+  }
+
+  /** Returns whether a broker is new, and must not run yet. */
+  public boolean isUnseeded(BrokerName name) {
+    return splitOf(name.cluster())
+        .filter(split -> split.unseeded().contains(name.broker()))
+        .isPresent();
   }
 
   public Optional<Move> move(long id) {
@@ -95,7 +128,17 @@ public record Topology(
       case HandOverMove(long id) -> unless(move(id).isPresent(), "the move is over");
       case FinishMove(long id) ->
           unless(move(id).filter(Move::isHanding).isPresent(), "the move is over");
-      case WithdrawMove _ -> Optional.empty();
+      case BeginSplit(UUID cluster, int parents, _) ->
+          unless(
+              brokers.stream().filter(name -> name.cluster().equals(cluster)).count() == parents
+                  && splitOf(cluster).isEmpty()
+                  && moves.stream().noneMatch(move -> move.name().cluster().equals(cluster)),
+              "brokers of the cluster are moving or splitting: wait until that is over");
+      case FinishSplit(long id) ->
+          unless(
+              splits.stream().filter(split -> split.id() == id).allMatch(Split::hasMajorities),
+              "a new cell has no majority yet");
+      case WithdrawMove _, NoteSeeds _, RaiseLevel _ -> Optional.empty();
     };
   }
 
@@ -107,6 +150,7 @@ public record Topology(
     return cellOf(name).equals(seen)
         && seen.stream().noneMatch(home -> home.node() == to)
         && !removed.contains(to)
+        && splitOf(name.cluster()).isEmpty()
         && moves.stream().noneMatch(move -> move.name().sharesCell(name));
   }
 
@@ -114,8 +158,11 @@ public record Topology(
    * Returns the topology after a change that has no {@link #refusal}, in the entry of this index.
    */
   public Topology after(TopologyChange change, long index) {
-    Topology next = copy();
+    Topology next = copy(formatLevel);
     switch (change) {
+      case RaiseLevel(int level) -> {
+        return copy(Math.max(formatLevel, level));
+      }
       case AddNode(int node, UUID uuid) -> next.joined.put(node, uuid);
       case DrainNode(int node, boolean drains) when drains -> next.draining.add(node);
       case DrainNode(int node, _) -> next.draining.remove(node);
@@ -141,26 +188,42 @@ public record Topology(
         next.put(move.name(), new HomeNode(move.to(), id));
       }
       case WithdrawMove(long id) -> next.moves.removeIf(move -> move.id() == id);
+      case BeginSplit(UUID cluster, int parents, int brokers) -> {
+        List<Integer> children = IntStream.rangeClosed(parents + 1, brokers).boxed().toList();
+        List<HomeNode> former = homesOf(cluster, parents);
+        children.forEach(
+            child ->
+                next.put(
+                    new BrokerName(cluster, child),
+                    new HomeNode(former.get((child - 1) % parents).node(), index)));
+        next.splits.add(new Split(index, cluster, children));
+      }
+      case NoteSeeds(long id, List<Integer> brokers) ->
+          next.splits.replaceAll(split -> split.id() == id ? split.without(brokers) : split);
+      case FinishSplit(long id) -> next.splits.removeIf(split -> split.id() == id);
     }
     return next;
   }
 
   /** Returns the topology without a cluster that was deleted. */
   public Topology without(UUID cluster) {
-    Topology next = copy();
+    Topology next = copy(formatLevel);
     next.homes.remove(cluster);
+    next.splits.removeIf(split -> split.cluster().equals(cluster));
     next.moves.removeIf(move -> move.name().cluster().equals(cluster));
     return next;
   }
 
   /** Returns a copy, which is changed only before anybody else has it. */
-  private Topology copy() {
+  private Topology copy(int level) {
     return new Topology(
         new TreeMap<>(joined),
         new TreeSet<>(draining),
         new TreeSet<>(removed),
         new TreeMap<>(homes),
-        new ArrayList<>(moves));
+        new ArrayList<>(moves),
+        new ArrayList<>(splits),
+        level);
   }
 
   private void put(BrokerName name, HomeNode home) {

@@ -36,4 +36,25 @@ public sealed interface TopologyChange {
 
   /** Gives a broker a home without its directory. It is rebuilt there from the rest of its cell. */
   record RemakeBroker(BrokerName name, int to, List<HomeNode> seen) implements TopologyChange {}
+
+  /**
+   * Gives a cluster of {@code parents} brokers a multiple of them. None of them moves until the
+   * split is over.
+   */
+  record BeginSplit(UUID cluster, int parents, int brokers) implements TopologyChange {}
+
+  /**
+   * Lets new brokers of a split run. If their directories are gone later, they are lost, and not
+   * new.
+   */
+  record NoteSeeds(long id, List<Integer> brokers) implements TopologyChange {}
+
+  /**
+   * Ends a split, so that the parents drop what they have handed over. Brokers without a seed are
+   * rebuilt.
+   */
+  record FinishSplit(long id) implements TopologyChange {}
+
+  /** Allows the formats of a higher level. */
+  record RaiseLevel(int level) implements TopologyChange {}
 }

@@ -41,8 +41,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AppendBatches {
   private static final Condition NO_CONDITION = new Condition.None();
-  private static final Condition AS_ITS_HEADER_SAYS = new Condition.Claimed(new Claim.OfBatch());
-  private static final Condition AS_THE_OLDEST = new Condition.Claimed(new Claim.OfBatch(true));
 
   private final TopicDirectory directory;
   private final ProduceCounts counts;
@@ -63,18 +61,35 @@ public final class AppendBatches {
    * @param bytes the batch, of which {@link #check} said that it is sound; nobody changes it any
    *     more
    * @param sound what the check said
-   * @param isOldest see {@link Claim.OfBatch}
+   * @param isOldest see {@link Claim.OfBatch}, also for {@code transaction}
    */
   public record Batch(
-      Topic topic, int partition, ByteBuffer bytes, BatchVerdict.Sound sound, boolean isOldest) {
+      Topic topic,
+      int partition,
+      ByteBuffer bytes,
+      BatchVerdict.Sound sound,
+      boolean isOldest,
+      long transaction) {
     /** Creates a batch of which nobody knows whether its producer waits for an earlier one. */
     public Batch(Topic topic, int partition, ByteBuffer bytes, BatchVerdict.Sound sound) {
-      this(topic, partition, bytes, sound, false);
+      this(topic, partition, bytes, sound, false, 0);
     }
 
     /** Returns this batch as the oldest one that its producer waits for. */
     public Batch asOldest() {
-      return new Batch(topic, partition, bytes, sound, true);
+      return new Batch(topic, partition, bytes, sound, true, transaction);
+    }
+
+    public Batch inTransaction(long number) {
+      return new Batch(topic, partition, bytes, sound, isOldest, number);
+    }
+
+    public RecordBatch header() {
+      try {
+        return RecordBatch.wrap(bytes);
+      } catch (CorruptBatchException e) {
+        throw new IllegalStateException("a batch was not checked", e);
+      }
     }
   }
 
@@ -83,7 +98,7 @@ public final class AppendBatches {
    * producer is then older than the deletion, and unknown to the partition.
    */
   public Optional<BatchSequence> sequenceFromDeletedTopic(ServingCluster cluster, Batch batch) {
-    RecordBatch header = headerOf(batch);
+    RecordBatch header = batch.header();
     long producerId = header.producerId();
     boolean mayGoOn =
         BatchSequence.isIn(header)
@@ -156,7 +171,7 @@ public final class AppendBatches {
     Map<Accumulator, List<PendingAppend>> byGroup = new LinkedHashMap<>();
     for (Batch batch : batches) {
       Accumulator accumulator = groupOf(cluster, batch).accumulator();
-      long producerId = headerOf(batch).producerId();
+      long producerId = batch.header().producerId();
       NotAppended refused = refusal(groupOf(cluster, batch), batch, producerId);
       PendingAppend pending = accumulator.prepare(share(batch, producerId >= 0, deadlineNanos));
       if (refused == null && !pending.isSettled()) {
@@ -179,16 +194,10 @@ public final class AppendBatches {
         batch.topic().id(),
         batch.partition(),
         new Share.Finished(batch.bytes()),
-        batch.isOldest() ? AS_THE_OLDEST : hasClaim ? AS_ITS_HEADER_SAYS : NO_CONDITION,
+        hasClaim
+            ? new Condition.Claimed(new Claim.OfBatch(batch.isOldest(), batch.transaction()))
+            : NO_CONDITION,
         deadlineNanos);
-  }
-
-  private static RecordBatch headerOf(Batch batch) {
-    try {
-      return RecordBatch.wrap(batch.bytes());
-    } catch (CorruptBatchException e) {
-      throw new IllegalStateException("a batch was not checked", e);
-    }
   }
 
   /** Returns the reason why the batch cannot be queued now, or null if it can. */

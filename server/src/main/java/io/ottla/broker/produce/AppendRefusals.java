@@ -21,7 +21,7 @@ record AppendRefusals(ServingCluster cluster, Topic topic) {
   Refusal of(Outcome outcome, int partition) {
     String where = "partition " + partition + " of topic " + topic.name() + ": ";
     return switch (outcome) {
-      case Appended _, Outcome.ByIds _, Outcome.Worked _, Outcome.Done _ ->
+      case Appended _, Outcome.ByIds _, Outcome.Worked _, Outcome.Ruled _, Outcome.Done _ ->
           throw new IllegalStateException("an appended share has no refusal");
       case Known known -> sequenceReused(partition);
       case Repeated repeated -> throw new IllegalStateException("only finished batches repeat so");

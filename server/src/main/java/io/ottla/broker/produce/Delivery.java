@@ -146,7 +146,7 @@ final class Delivery {
   }
 
   private DataGroup dataGroup(int k) {
-    return cluster.dataGroup(topic.groupOfPartition().get(shares.get(k).partition()));
+    return cluster.dataGroup(topic, shares.get(k).partition());
   }
 
   private Accumulator accumulator(int k) {
@@ -175,18 +175,27 @@ final class Delivery {
    */
   private void send() {
     if (pending.length == 1) {
-      outcomes[0] = null;
-      accumulator(0).enqueue(List.of(pending[0]));
+      aim(0).enqueue(List.of(pending[0]));
       return;
     }
     Map<Accumulator, List<PendingAppend>> byGroup = new HashMap<>();
     for (int k = 0; k < pending.length; k++) {
       if (outcomes[k] == null || isToSend(k)) {
-        outcomes[k] = null;
-        byGroup.computeIfAbsent(accumulator(k), _ -> new ArrayList<>()).add(pending[k]);
+        byGroup.computeIfAbsent(aim(k), _ -> new ArrayList<>()).add(pending[k]);
       }
     }
     byGroup.forEach(Accumulator::enqueue);
+  }
+
+  /**
+   * Makes a share ready for the next attempt, and returns where it goes. A split may have given its
+   * partition to another group.
+   */
+  private Accumulator aim(int k) {
+    Accumulator now = accumulator(k);
+    outcomes[k] = null;
+    pending[k] = pending[k].of(now);
+    return now;
   }
 
   /**
@@ -196,7 +205,13 @@ final class Delivery {
    */
   private Outcome combineWithEarlier(int k, Outcome outcome) {
     return switch (outcome) {
-      case Appended _, Known _, Repeated _, Outcome.ByIds _, Outcome.Worked _, Outcome.Done _ ->
+      case Appended _,
+          Known _,
+          Repeated _,
+          Outcome.ByIds _,
+          Outcome.Worked _,
+          Outcome.Ruled _,
+          Outcome.Done _ ->
           outcome;
       case Unknown unknown -> {
         perhapsBefore[k] = unknown;
@@ -231,7 +246,13 @@ final class Delivery {
 
   private boolean isToSend(int k) {
     return switch (outcomes[k]) {
-      case Appended _, Known _, Repeated _, Outcome.ByIds _, Outcome.Worked _, Outcome.Done _ ->
+      case Appended _,
+          Known _,
+          Repeated _,
+          Outcome.ByIds _,
+          Outcome.Worked _,
+          Outcome.Ruled _,
+          Outcome.Done _ ->
           false;
       case Unknown unknown -> shares.get(k).claim().orElse(null) instanceof ProducerClaim;
       case NotAppended notAppended ->

@@ -6,10 +6,12 @@ import io.ottla.broker.append.Event;
 import io.ottla.broker.append.Share;
 import io.ottla.broker.append.Share.Condition;
 import io.ottla.broker.produce.ProduceEvents.ProduceResult.EventResult;
+import io.ottla.broker.produce.TransactionEvents.TopicEvent;
 import io.ottla.broker.sequence.ProducerClaim;
 import io.ottla.broker.sequence.ProducerClaim.Mark;
 import io.ottla.broker.sequence.ProducerClaim.ProducerKey;
 import io.ottla.broker.sequence.SequenceProgress;
+import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.broker.serve.TopicDirectory.TopicRef;
 import io.ottla.broker.store.Outcome;
@@ -189,6 +191,16 @@ public final class ProduceEvents {
       marks[partition] = checksum.after(marks[partition], i, shares.events().get(i));
     }
     return marks;
+  }
+
+  /** Checks the events of a transaction and builds their batches. Appends nothing. */
+  public Answer<TransactionEvents> prepare(
+      ServingCluster cluster, List<TopicEvent> events, Optional<ProducerSequence> producer) {
+    Optional<Refusal> refusal = ProducerCheck.refusal(directory, cluster, producer);
+    return refusal.isPresent()
+        ? Answer.refused(refusal.get())
+        : new TransactionEvents(directory, cluster, counts)
+            .prepare(events, producer, partitioner, clock.millis());
   }
 
   /**

@@ -82,7 +82,7 @@ final class ProducerCheck {
   private static boolean hasRoom(
       ServingCluster cluster, Topic topic, int partition, ProducerClaim claim) {
     return cluster
-        .dataGroup(topic.groupOfPartition().get(partition))
+        .dataGroup(topic, partition)
         .ledHere()
         .map(led -> led.hasRoomFor(topic.id(), partition, claim.producer()))
         .orElse(true);

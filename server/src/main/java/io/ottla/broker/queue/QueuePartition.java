@@ -38,7 +38,7 @@ public record QueuePartition(
   }
 
   public DataGroup group() {
-    return cluster.dataGroup(topic.groupOfPartition().get(key.partition()));
+    return cluster.dataGroup(topic, key.partition());
   }
 
   /** Asks the state; empty while no leader has it. */
@@ -90,7 +90,7 @@ public record QueuePartition(
                     .filter(
                         known ->
                             known
-                                .range(key.topicId(), key.partition())
+                                .stableRange(key.topicId(), key.partition())
                                 .filter(range -> offset < range.endOffset())
                                 .isPresent()))
         .or(group()::leaderReader)
@@ -129,8 +129,13 @@ public record QueuePartition(
   private Outcome submit(QueueChange change) {
     Outcome outcome =
         group().accumulator().submitAndAwait(List.of(new DataCommand.OfQueue(key, change)));
-    WorkerLines.wake(this);
+    wakeWorkers();
     return outcome;
+  }
+
+  /** Has waiting workers look again, after a change of the state. */
+  public void wakeWorkers() {
+    WorkerLines.wake(this);
   }
 
   Refusal unavailable() {

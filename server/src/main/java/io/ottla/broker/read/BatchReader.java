@@ -146,17 +146,20 @@ public final class BatchReader {
   private RecordRead readUncounted(
       PartitionReader from, UUID topicId, int partition, long offset, RecordCollector collector)
       throws IOException {
-    Optional<Range> range = from.range(topicId, partition);
+    Optional<Range> range = from.stableRange(topicId, partition);
     if (range.isEmpty()) {
       return new RecordRead.NoSuchPartition();
     }
     long endOffset = range.get().endOffset();
-    if (offset < range.get().startOffset() || offset > endOffset) {
+    // Only a position behind the real end is out of range.
+    if (offset < range.get().startOffset()
+        || (offset > endOffset
+            && offset > from.range(topicId, partition).orElse(range.get()).endOffset())) {
       return new RecordRead.OutOfRange(range.get().startOffset(), endOffset);
     }
     ReadProgress reading =
         new ReadProgress(new BatchStart(topicId, partition, offset), endOffset, collector);
-    if (offset == endOffset) {
+    if (offset >= endOffset) {
       return reading.taken();
     }
     boolean isSettled = offset >= from.compactableBelow(topicId, partition);

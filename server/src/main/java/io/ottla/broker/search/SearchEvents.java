@@ -104,7 +104,7 @@ public final class SearchEvents {
     List<SearchedBatches.SearchedPartition> partitions = new ArrayList<>();
     boolean fromLeaders = true;
     for (int partition = first; partition < first + count; partition++) {
-      DataGroup group = found.cluster().dataGroup(topic.groupOfPartition().get(partition));
+      DataGroup group = found.cluster().dataGroup(topic, partition);
       Optional<PartitionReader> leader = group.leaderReader();
       fromLeaders &= leader.isPresent();
       Optional<PartitionReader> reader = leader.or(group::mostRecentReader);

@@ -31,7 +31,7 @@ record SearchedBatches(
     /** Returns the offsets that the partition has now. */
     Range range() throws IOException {
       return reader
-          .range(topicId, partition)
+          .stableRange(topicId, partition)
           .orElseThrow(() -> new IOException("the partition is not here"));
     }
 

@@ -8,8 +8,13 @@ public sealed interface Claim permits ProducerClaim, IdClaim, Claim.OfBatch {
    *
    * @param isOldest whether the producer waits for no earlier batch of this partition. A partition
    *     that does not know the producer then takes any sequence
+   * @param transaction the number of the transaction that the batch belongs to; 0 for none
    */
-  record OfBatch(boolean isOldest) implements Claim {
+  record OfBatch(boolean isOldest, long transaction) implements Claim {
+    public OfBatch(boolean isOldest) {
+      this(isOldest, 0);
+    }
+
     /** Creates the usual claim, by which a producer has to begin with sequence 0. */
     public OfBatch() {
       this(false);

@@ -1,11 +1,15 @@
 package io.ottla.broker.serve;
 
 import io.ottla.broker.append.Accumulator;
+import io.ottla.broker.store.DataCommand.OfTransaction;
 import io.ottla.broker.store.LedReplica;
+import io.ottla.broker.store.Outcome;
 import io.ottla.broker.store.PartitionReader;
+import io.ottla.broker.transaction.TransactionChange;
 import io.ottla.replication.group.ReplicationGroup;
 import io.ottla.replication.group.ReplicationGroup.Leadership;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 
@@ -51,7 +55,7 @@ public interface DataGroup {
 
   /** Asks the leader; empty if there is none, or if it does not answer within seconds. */
   default <T> Optional<T> ask(LeaderQuestion<T> question) {
-    LedReplica led = provesLead() ? ledHere().orElse(null) : null;
+    LedReplica led = !question.needsProof() || provesLead() ? ledHere().orElse(null) : null;
     try {
       return led == null ? Optional.empty() : Optional.of(question.of(led));
     } catch (IOException e) {
@@ -64,6 +68,11 @@ public interface DataGroup {
    * leader.
    */
   Accumulator accumulator();
+
+  /** Submits a change of transactions, and waits for its outcome for at most half a minute. */
+  default Outcome submit(TransactionChange change) {
+    return accumulator().submitAndAwait(List.of(OfTransaction.of(change)));
+  }
 
   /**
    * Returns a reader of the leader's partitions; empty while no leader is ready. A read that begins

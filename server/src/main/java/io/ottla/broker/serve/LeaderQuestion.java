@@ -6,9 +6,15 @@ import io.ottla.broker.store.OffsetLookup;
 import io.ottla.broker.store.PartitionConfig;
 import io.ottla.broker.store.PartitionId;
 import io.ottla.broker.store.PartitionReader;
+import io.ottla.broker.store.PartitionReplica;
+import io.ottla.broker.store.StoreTransactions;
+import io.ottla.broker.transaction.OpenTransactions.FirstWrite;
+import io.ottla.broker.transaction.OpenTransactions.OpenTransaction;
+import io.ottla.broker.transaction.TransactionalId;
 import io.ottla.groups.queue.QueueChange.QueueRules;
 import io.ottla.groups.queue.QueueTable.QueueKey;
 import io.ottla.groups.state.GroupTable;
+import io.ottla.log.LogTransactions.TransactionRange;
 import io.ottla.log.segment.BatchPlace;
 import io.ottla.log.segment.SegmentDigest;
 import io.ottla.log.segment.SegmentSummary;
@@ -65,6 +71,45 @@ public sealed interface LeaderQuestion<T> {
     @Override
     public boolean needsProof() {
       return !question.isHint();
+    }
+  }
+
+  /**
+   * The transactions of a data group.
+   *
+   * @param coordinated the ids with an open transaction whose home it is
+   * @param writes where open transactions begin in its partitions, by producer id
+   */
+  record TransactionReport(
+      boolean isUsed,
+      long owedBytes,
+      List<TransactionalId> coordinated,
+      Map<Long, List<FirstWrite>> writes) {}
+
+  record ReportTransactions(boolean needsProof) implements LeaderQuestion<TransactionReport> {
+    @Override
+    public TransactionReport of(LedReplica led) {
+      StoreTransactions all = led.transactions();
+      return new TransactionReport(
+          all.isUsed(),
+          all.promises().owedBytes(),
+          all.table().withOpen(),
+          all.open().all().stream()
+              .collect(
+                  Collectors.toMap(one -> one.producer().producerId(), OpenTransaction::writes)));
+    }
+  }
+
+  /**
+   * Batches as a backup wants them: neither aborted transactions nor these have records. Empty if
+   * the offset is not there.
+   */
+  record BatchesWithout(PartitionId id, long offset, int maxBytes, List<TransactionRange> undecided)
+      implements ReaderQuestion<Optional<ByteBuffer>> {
+    @Override
+    public Optional<ByteBuffer> of(LedReplica led) throws IOException {
+      PartitionReplica replica = led.partition(id.topicId(), id.partition()).orElse(null);
+      return replica == null ? Optional.empty() : replica.readWithout(undecided, offset, maxBytes);
     }
   }
 

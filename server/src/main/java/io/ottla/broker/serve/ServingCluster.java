@@ -1,11 +1,13 @@
 package io.ottla.broker.serve;
 
 import io.ottla.broker.answer.Answer;
+import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.time.GuardedClock;
 import io.ottla.groups.decision.GroupRoom;
 import io.ottla.metadata.ClusterView;
 import io.ottla.metadata.MetadataCommand;
 import io.ottla.metadata.MetadataResult;
+import io.ottla.metadata.Topic;
 import io.ottla.replication.group.ReplicationGroup.Leadership;
 import java.time.Duration;
 import java.util.List;
@@ -88,6 +90,38 @@ public interface ServingCluster {
   }
 
   /**
+   * Returns the data group that has a partition now. After a split, that may be another one than an
+   * older {@code topic} names.
+   */
+  default DataGroup dataGroup(Topic topic, int partition) {
+    return dataGroup(topic.groupOfPartition().get(partition));
+  }
+
+  /**
+   * Returns whether it is proven that a partition belongs to this group. Only then does it count
+   * that the group has nothing of it.
+   */
+  default boolean provesGroup(DataGroup group, Topic topic, int partition) {
+    return provesView() && dataGroup(topic, partition).number() == group.number();
+  }
+
+  /**
+   * Returns the number of data groups that coordinate consumer groups: those with which the cluster
+   * began.
+   */
+  default int coordinators() {
+    return dataGroups().size();
+  }
+
+  /**
+   * Returns whether the split into so many data groups is known to be over, so that nobody needs
+   * its seeds. Never blocks.
+   */
+  default boolean hasFinishedSplit(int size) {
+    return false;
+  }
+
+  /**
    * Returns the readers and coordinators that wait for a partition to grow or for a change of
    * leadership.
    */
@@ -151,5 +185,18 @@ public interface ServingCluster {
    */
   default boolean hasMemoryForDelays(int runs) {
     return queueMemoryUsed(runs) < 0.5;
+  }
+
+  /**
+   * Returns whether all nodes are known to read the formats of transactions. Until then there is
+   * none. Never blocks.
+   */
+  default boolean allowsTransactions() {
+    return true;
+  }
+
+  /** Makes {@link #allowsTransactions} true, or returns why that is not possible now. */
+  default Optional<Refusal> allowTransactions() {
+    return Optional.empty();
   }
 }

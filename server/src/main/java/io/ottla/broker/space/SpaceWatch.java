@@ -25,7 +25,7 @@ public final class SpaceWatch {
 
   private final Disk disk;
   private final DiskReserve reserve;
-  private final List<Path> directories;
+  private volatile List<Path> directories;
   private volatile List<MeasuredSpace> readings;
   private volatile boolean roomy = true;
 
@@ -62,6 +62,11 @@ public final class SpaceWatch {
     this.readings = directories.stream().map(_ -> MeasuredSpace.UNKNOWN).toList();
   }
 
+  /** Watches these directories from now on, which begin with the former ones. */
+  public void extend(List<Path> more) {
+    directories = List.copyOf(more);
+  }
+
   /** Checks every disk. Called by one thread at a time. */
   public void look() {
     look(_ -> true);
@@ -69,11 +74,11 @@ public final class SpaceWatch {
 
   /** Does the same for the brokers of these ids. The space of the others is not known. */
   public void look(IntPredicate isHere) {
-    List<MeasuredSpace> before = readings;
-    MeasuredSpace[] now = new MeasuredSpace[before.size()];
+
+    MeasuredSpace[] now = new MeasuredSpace[directories.size()];
     boolean allRoomy = true;
     for (int i = 0; i < now.length; i++) {
-      now[i] = isHere.test(i + 1) ? look(directories.get(i), before.get(i)) : MeasuredSpace.UNKNOWN;
+      now[i] = isHere.test(i + 1) ? look(directories.get(i), of(i + 1)) : MeasuredSpace.UNKNOWN;
       allRoomy &= now[i].level() == Level.ROOM;
     }
     readings = List.of(now);
@@ -151,6 +156,7 @@ public final class SpaceWatch {
 
   /** Returns the latest result for the disk of this broker; ids begin at 1. */
   public MeasuredSpace of(int brokerId) {
-    return readings.get(brokerId - 1);
+    List<MeasuredSpace> now = readings;
+    return brokerId <= now.size() ? now.get(brokerId - 1) : MeasuredSpace.UNKNOWN;
   }
 }

@@ -111,16 +111,12 @@ final class CopiedFiles implements FileCheck {
       PartitionMetadata wanted = part.metadata();
       boolean isIt =
           metadata.isPresent()
-              ? id(metadata.get()).equals(id(wanted))
+              ? metadata.get().id().equals(wanted.id())
               : PartitionDirectories.names(wanted).contains(name);
       if (isIt) {
         return Optional.of(part);
       }
     }
     return Optional.empty();
-  }
-
-  private static PartitionId id(PartitionMetadata metadata) {
-    return new PartitionId(metadata.topicId(), metadata.partition());
   }
 }

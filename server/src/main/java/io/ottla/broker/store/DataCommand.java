@@ -2,6 +2,8 @@ package io.ottla.broker.store;
 
 import io.ottla.broker.sequence.Claim;
 import io.ottla.broker.sequence.IdWindow;
+import io.ottla.broker.transaction.TransactionChange;
+import io.ottla.broker.transaction.TransactionCodec;
 import io.ottla.groups.queue.QueueChange;
 import io.ottla.groups.queue.QueueTable.Delay;
 import io.ottla.groups.queue.QueueTable.QueueKey;
@@ -9,6 +11,7 @@ import io.ottla.log.Compaction;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.UUID;
 
 /**
@@ -135,4 +138,25 @@ public sealed interface DataCommand {
    *     time is remembered there.
    */
   record ForgetKafkaProducers(long idleBeforeMs) implements DataCommand {}
+
+  /**
+   * Hands partitions to the group's children, which begin with their state at this entry. Only the
+   * first such command of a split counts.
+   *
+   * @param size the number of the cluster's data groups after the split
+   * @param children the partitions of each child, by its number; those that the group lacks are
+   *     left out
+   */
+  record SplitGroup(int size, SortedMap<Integer, List<PartitionId>> children)
+      implements DataCommand {}
+
+  /** Drops the partitions that the split of this size has handed over. */
+  record DropSeeds(int size) implements DataCommand {}
+
+  /** Changes the group's transactions by the bytes of a {@link TransactionChange}. */
+  record OfTransaction(ByteBuffer change) implements DataCommand {
+    public static OfTransaction of(TransactionChange change) {
+      return new OfTransaction(ByteBuffer.wrap(TransactionCodec.write(change)));
+    }
+  }
 }

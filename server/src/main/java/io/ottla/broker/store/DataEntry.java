@@ -13,13 +13,16 @@ import io.ottla.broker.store.DataCommand.AppendAt;
 import io.ottla.broker.store.DataCommand.Compact;
 import io.ottla.broker.store.DataCommand.CreatePartition;
 import io.ottla.broker.store.DataCommand.DropPartition;
+import io.ottla.broker.store.DataCommand.DropSeeds;
 import io.ottla.broker.store.DataCommand.ExpireProducers;
 import io.ottla.broker.store.DataCommand.ForgetKafkaProducers;
 import io.ottla.broker.store.DataCommand.OfPartition;
 import io.ottla.broker.store.DataCommand.OfQueue;
+import io.ottla.broker.store.DataCommand.OfTransaction;
 import io.ottla.broker.store.DataCommand.RestoreIds;
 import io.ottla.broker.store.DataCommand.RestorePartition;
 import io.ottla.broker.store.DataCommand.ShortenProducers;
+import io.ottla.broker.store.DataCommand.SplitGroup;
 import io.ottla.broker.store.DataCommand.TrimFront;
 import io.ottla.groups.queue.QueueTable.Delay;
 import io.ottla.log.Compaction;
@@ -32,6 +35,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.UUID;
 
 /**
@@ -49,6 +53,7 @@ import java.util.UUID;
  *                       byte claim = 3 | batch, whose header makes the claim
  *                       byte claim = 4 | batch, likewise; the oldest one of its producer
  *                       byte claim = 5 | IdClaim | batch
+ *                       byte claim = 6 | byte isOldest | long transaction | batch, as with 3
  *           2 create    config | topic name, UTF-8
  *           3 alter     config
  *           4 drop      –
@@ -63,6 +68,9 @@ import java.util.UUID;
  * body of 7 expire      int count | count × long producerId
  *         8 shorten     long usedBeforeMs | int keep
  *         11 forget     long idleBeforeMs
+ *         15 split      int size | int count | count × (int child | int n | n × (topicId | int partition))
+ *         16 seeds      int size
+ *         17 txn        TransactionChange
  * mark      long line | long checksum
  * config    long segmentBytes | long segmentMs | long retentionMs | long retentionBytes
  *           | byte cleanup policy, plus 16 if records get their entry's time
@@ -83,6 +91,7 @@ public final class DataEntry {
   private static final byte CLAIM_OF_BATCH = 3;
   private static final byte CLAIM_OF_OLDEST_BATCH = 4;
   private static final byte CLAIM_OF_IDS = 5;
+  private static final byte CLAIM_OF_TRANSACTION = 6;
 
   /** A byte of each claim, which once was to tell kinds of producers apart. */
   private static final byte ONLY_KIND = 0;
@@ -109,6 +118,9 @@ public final class DataEntry {
   private static final byte RESTORE_IDS = 12;
   private static final byte APPEND_DELAYED = 13;
   private static final byte QUEUE = 14;
+  private static final byte SPLIT = 15;
+  private static final byte DROP_SEEDS = 16;
+  private static final byte TRANSACTION = 17;
 
   private DataEntry() {}
 
@@ -128,6 +140,13 @@ public final class DataEntry {
       case ExpireProducers expire -> Integer.BYTES + expire.producerIds().size() * Long.BYTES;
       case ShortenProducers shorten -> Long.BYTES + Integer.BYTES;
       case ForgetKafkaProducers forget -> Long.BYTES;
+      case SplitGroup split ->
+          2 * Integer.BYTES
+              + split.children().values().stream()
+                  .mapToInt(ids -> 2 * Integer.BYTES + ids.size() * TARGET_BYTES)
+                  .sum();
+      case DropSeeds _ -> Integer.BYTES;
+      case OfTransaction transaction -> transaction.change().remaining();
     };
   }
 
@@ -151,7 +170,7 @@ public final class DataEntry {
   private static int claimBytes(Optional<Claim> claim) {
     return switch (claim.orElse(null)) {
       case null -> 0;
-      case Claim.OfBatch _ -> 0;
+      case Claim.OfBatch batch -> batch.transaction() == 0 ? 0 : 1 + Long.BYTES;
       case ProducerClaim _ -> CLAIM_BYTES;
       case IdClaim ids -> ids.sizeBytes();
     };
@@ -190,6 +209,9 @@ public final class DataEntry {
           case ExpireProducers expire -> EXPIRE;
           case ShortenProducers shorten -> SHORTEN;
           case ForgetKafkaProducers forget -> FORGET;
+          case SplitGroup _ -> SPLIT;
+          case DropSeeds _ -> DROP_SEEDS;
+          case OfTransaction _ -> TRANSACTION;
         });
     out.putInt(bodyBytes(command));
     switch (command) {
@@ -200,13 +222,31 @@ public final class DataEntry {
       }
       case ShortenProducers shorten -> out.putLong(shorten.usedBeforeMs()).putInt(shorten.keep());
       case ForgetKafkaProducers forget -> out.putLong(forget.idleBeforeMs());
+      case SplitGroup split -> writeSplit(split, out);
+      case DropSeeds drop -> out.putInt(drop.size());
+      case OfTransaction transaction -> out.put(transaction.change().duplicate());
     }
   }
 
+  private static void writeSplit(SplitGroup split, ByteBuffer out) {
+    out.putInt(split.size()).putInt(split.children().size());
+    split
+        .children()
+        .forEach(
+            (child, ids) -> {
+              out.putInt(child).putInt(ids.size());
+              ids.forEach(id -> writeTarget(id.topicId(), id.partition(), out));
+            });
+  }
+
+  private static void writeTarget(UUID topicId, int partition, ByteBuffer out) {
+    out.putLong(topicId.getMostSignificantBits())
+        .putLong(topicId.getLeastSignificantBits())
+        .putInt(partition);
+  }
+
   private static void writeBody(OfPartition command, ByteBuffer out) {
-    UUID topicId = command.topicId();
-    out.putLong(topicId.getMostSignificantBits()).putLong(topicId.getLeastSignificantBits());
-    out.putInt(command.partition());
+    writeTarget(command.topicId(), command.partition(), out);
     switch (command) {
       case OfQueue queue -> out.putLong(queue.source()).put(queue.change().duplicate());
       case Append append -> {
@@ -246,7 +286,9 @@ public final class DataEntry {
       return;
     }
     switch (claim.get()) {
-      case Claim.OfBatch(boolean isOldest) ->
+      case Claim.OfBatch(boolean isOldest, long number) when number != 0 ->
+          out.put(CLAIM_OF_TRANSACTION).put((byte) (isOldest ? 1 : 0)).putLong(number);
+      case Claim.OfBatch(boolean isOldest, _) ->
           out.put(isOldest ? CLAIM_OF_OLDEST_BATCH : CLAIM_OF_BATCH);
       case ProducerClaim given -> writeClaim(given, out.put(CLAIM));
       case IdClaim ids -> ids.writeTo(out.put(CLAIM_OF_IDS));
@@ -316,6 +358,9 @@ public final class DataEntry {
         switch (kind) {
           case EXPIRE -> readExpire(body);
           case SHORTEN -> readShorten(body);
+          case SPLIT -> readSplit(body);
+          case TRANSACTION -> new OfTransaction(rest(body));
+          case DROP_SEEDS -> new DropSeeds(body.getInt());
           case FORGET -> new ForgetKafkaProducers(body.getLong());
           default -> readOfPartition(kind, body);
         };
@@ -380,6 +425,18 @@ public final class DataEntry {
     return new ExpireProducers(producerIds);
   }
 
+  private static SplitGroup readSplit(ByteBuffer body) {
+    SplitGroup split = new SplitGroup(body.getInt(), new TreeMap<>());
+    for (int children = body.getInt(); children > 0; children--) {
+      List<PartitionId> ids = new ArrayList<>();
+      split.children().put(body.getInt(), ids);
+      for (int left = body.getInt(); left > 0; left--) {
+        ids.add(new PartitionId(new UUID(body.getLong(), body.getLong()), body.getInt()));
+      }
+    }
+    return split;
+  }
+
   private static ShortenProducers readShorten(ByteBuffer body) throws CorruptEntryException {
     long usedBeforeMs = body.getLong();
     int keep = body.getInt();
@@ -395,6 +452,7 @@ public final class DataEntry {
       case NO_CLAIM -> Optional.empty();
       case CLAIM_OF_BATCH -> Optional.of(new Claim.OfBatch());
       case CLAIM_OF_OLDEST_BATCH -> Optional.of(new Claim.OfBatch(true));
+      case CLAIM_OF_TRANSACTION -> Optional.of(new Claim.OfBatch(in.get() == 1, in.getLong()));
       case CLAIM_OF_IDS -> Optional.of(IdClaim.readFrom(in));
       case CLAIM -> {
         ProducerKey producer = new ProducerKey(in.getLong(), in.getShort());

@@ -38,6 +38,9 @@ public interface LedReplica {
   /** Returns the reader of the replica's partitions. */
   PartitionReader reader();
 
+  /** Returns a reader that also shows the records of open and aborted transactions. */
+  PartitionReader uncommittedReader();
+
   /** Returns the consumer groups that the data group coordinates. */
   GroupTable groups();
 
@@ -51,7 +54,7 @@ public interface LedReplica {
   default <T> Optional<T> lookAtQueue(
       QueueKey key, QueueRules rules, long clockMs, Function<QueueState.Moment, T> question) {
     return reader()
-        .range(key.topicId(), key.partition())
+        .stableRange(key.topicId(), key.partition())
         .flatMap(range -> queues().look(key, rules, clockMs, range.endOffset(), question));
   }
 
@@ -85,4 +88,12 @@ public interface LedReplica {
 
   /** Returns the summaries of all partitions, as they are now. */
   List<PartitionSummary> summaries();
+
+  /** Returns what the group's last split has left for its children. */
+  StoreSeeds seeds();
+
+  StoreTransactions transactions();
+
+  /** Returns a partition, if the replica has it. */
+  Optional<PartitionReplica> partition(UUID topicId, int partition);
 }

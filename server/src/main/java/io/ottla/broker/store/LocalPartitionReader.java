@@ -1,5 +1,6 @@
 package io.ottla.broker.store;
 
+import io.ottla.log.LogReader;
 import io.ottla.log.LogTimes;
 import io.ottla.log.segment.BatchPlace;
 import io.ottla.log.segment.EpochHistory;
@@ -19,8 +20,10 @@ import java.util.UUID;
 /** Reads the partitions of a store in this process. Thread-safe. */
 final class LocalPartitionReader implements PartitionReader {
   private final PartitionStore store;
+  private final boolean isCommitted;
 
-  LocalPartitionReader(PartitionStore store) {
+  LocalPartitionReader(PartitionStore store, boolean isCommitted) {
+    this.isCommitted = isCommitted;
     this.store = store;
   }
 
@@ -33,7 +36,10 @@ final class LocalPartitionReader implements PartitionReader {
       return new PartitionRead.NoSuchPartition();
     }
     try {
-      return switch (replica.log().reader().read(offset, maxBytes, target)) {
+      LogReader log = replica.log().reader();
+      return switch (isCommitted
+          ? log.readCommitted(offset, maxBytes, target)
+          : log.read(offset, maxBytes, target)) {
         case ReadResult.Batches batches ->
             new PartitionRead.Batches(batches.bytes(), replica.startOffset(), batches.endOffset());
         case ReadResult.OutOfRange range ->
@@ -190,5 +196,14 @@ final class LocalPartitionReader implements PartitionReader {
                 replica.endOffset(),
                 replica.sizeBytes(),
                 store.directories().relativePath(replica.directoryName())));
+  }
+
+  @Override
+  public Optional<Range> stableRange(UUID topicId, int partition) {
+    return isCommitted
+        ? store
+            .partition(topicId, partition)
+            .map(replica -> new Range(replica.startOffset(), replica.stableOffset()))
+        : range(topicId, partition);
   }
 }

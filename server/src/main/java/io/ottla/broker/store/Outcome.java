@@ -2,9 +2,12 @@ package io.ottla.broker.store;
 
 import io.ottla.broker.sequence.IdWindow;
 import io.ottla.broker.sequence.SequenceProgress;
+import io.ottla.broker.transaction.TransactionVerdict;
+import io.ottla.broker.transaction.TransactionalId;
 import io.ottla.groups.queue.QueueState.WorkResult;
 import io.ottla.log.batch.RecordBatch;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +42,16 @@ public sealed interface Outcome {
 
   /** A control command was carried out, now or earlier. */
   record Done() implements Outcome {}
+
+  /**
+   * The verdict on a change of transactions. A step of a transactional id also tells what the id is
+   * afterwards.
+   */
+  record Ruled(TransactionVerdict verdict, Optional<TransactionalId> id) implements Outcome {
+    public Ruled(TransactionVerdict verdict) {
+      this(verdict, Optional.empty());
+    }
+  }
 
   /** A queue has applied acks, and has given events. */
   record Worked(WorkResult result) implements Outcome {}

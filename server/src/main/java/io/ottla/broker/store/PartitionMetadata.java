@@ -38,6 +38,14 @@ record PartitionMetadata(
     UUID topicId, String topicName, int partition, int group, long incarnation) {
   static final String FILE_NAME = "partition.metadata";
 
+  PartitionId id() {
+    return new PartitionId(topicId, partition);
+  }
+
+  PartitionMetadata inGroup(int other) {
+    return new PartitionMetadata(topicId, topicName, partition, other, incarnation);
+  }
+
   /** Creates the file, which must not exist. */
   void create(Disk disk, Path directory) throws IOException {
     try (DiskFile file = disk.open(directory.resolve(FILE_NAME), Disk.OpenMode.CREATE)) {

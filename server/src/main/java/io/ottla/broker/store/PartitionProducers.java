@@ -7,6 +7,7 @@ import io.ottla.broker.sequence.ProducerClaim.ProducerKey;
 import io.ottla.broker.sequence.ProducerMemory;
 import io.ottla.broker.sequence.SequenceProgress;
 import io.ottla.broker.sequence.SequenceWindow;
+import io.ottla.broker.transaction.TransactionVerdict;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -101,6 +102,20 @@ public final class PartitionProducers {
     return window.isForgotten(claim.sequence()) || !claim.before().equals(Mark.START)
         ? Outcome.SEQUENCE_TOO_OLD
         : null;
+  }
+
+  /** Judges the claim of a whole transaction, and changes nothing. */
+  TransactionVerdict judgeWhole(ProducerClaim claim) {
+    SequenceWindow window = windows.get(claim.producer());
+    SequenceProgress known = window == null ? null : window.find(claim.sequence());
+    if (known != null) {
+      return known.mark().equals(claim.after())
+          ? TransactionVerdict.REPEATED
+          : TransactionVerdict.SEQUENCE_REUSED;
+    }
+    return window != null && window.isForgotten(claim.sequence())
+        ? TransactionVerdict.SEQUENCE_TOO_OLD
+        : TransactionVerdict.DONE;
   }
 
   /** Records that a batch with this claim was appended. The claim had no {@link #refusal}. */

@@ -10,7 +10,7 @@ public sealed interface PartitionRead {
    * @param bytes whole record batches with checked CRCs, empty at the end of the partition. The
    *     first batch holds the requested offset, or the next one that exists.
    * @param startOffset the partition's first offset
-   * @param endOffset the partition's next offset, exclusive end
+   * @param endOffset the end of what the reader shows, exclusive
    */
   record Batches(ByteBuffer bytes, long startOffset, long endOffset) implements PartitionRead {}
 

@@ -12,8 +12,9 @@ import java.util.UUID;
 
 /**
  * Reads the partitions of one replica of a data group. Everything that a reader returns is
- * committed. Thread-safe. An {@link IOException} means that this replica cannot answer now, since
- * its broker stops or its disk fails. It never means that a record is missing.
+ * committed: reads stop at the stable end, and aborted batches have no records. Thread-safe. An
+ * {@link IOException} means that this replica cannot answer now, since its broker stops or its disk
+ * fails. It never means that a record is missing.
  */
 public interface PartitionReader extends SegmentSource {
   /**
@@ -96,6 +97,14 @@ public interface PartitionReader extends SegmentSource {
 
   /** Returns the offsets that the replica has, or empty if the partition is not here. */
   Optional<Range> range(UUID topicId, int partition);
+
+  /**
+   * Returns the offsets that can be read. They end at the first open transaction. A position may
+   * lie between both ends.
+   */
+  default Optional<Range> stableRange(UUID topicId, int partition) {
+    return range(topicId, partition);
+  }
 
   /**
    * Returns the offset below which compaction may remove records. Returns 0 if it never does, or if

@@ -3,13 +3,20 @@ package io.ottla.broker.store;
 import io.ottla.broker.sequence.KafkaProducers;
 import io.ottla.log.LogCapture;
 import io.ottla.log.LogRepair;
+import io.ottla.log.LogTransactions.TransactionRange;
 import io.ottla.log.PartitionLog;
+import io.ottla.log.batch.BatchPatch;
+import io.ottla.log.batch.RecordBatch;
+import io.ottla.log.segment.ReadResult;
 import io.ottla.log.segment.SegmentSummary;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Predicate;
 
 /**
  * One partition of a replica of a data group. Only the apply thread changes it; any thread may read
@@ -120,6 +127,26 @@ public final class PartitionReplica {
   /** Returns the repair of the partition's log, which finds and repairs damage. */
   public LogRepair repair() {
     return log.repair();
+  }
+
+  /** Returns the offset of the first open transaction, or else the end. */
+  public long stableOffset() {
+    return log.stableOffset();
+  }
+
+  /**
+   * Reads batches, also behind the stable end, as if these transactions were aborted and all other
+   * open ones committed.
+   */
+  public Optional<ByteBuffer> readWithout(
+      List<TransactionRange> undecided, long offset, int maxBytes) throws IOException {
+    Predicate<RecordBatch> isLeftOut =
+        log.transactions()
+            .abortedBatches()
+            .or(batch -> undecided.stream().anyMatch(range -> range.has(batch)));
+    return log.read(offset, maxBytes) instanceof ReadResult.Batches(ByteBuffer bytes, _)
+        ? Optional.of(BatchPatch.blanked(bytes, isLeftOut))
+        : Optional.empty();
   }
 
   PartitionMetadata metadata() {

@@ -1,5 +1,6 @@
 package io.ottla.broker.store;
 
+import io.ottla.broker.sequence.Claim;
 import io.ottla.broker.sequence.ForgottenProducers;
 import io.ottla.broker.sequence.IdClaim;
 import io.ottla.broker.sequence.IdWindow;
@@ -11,14 +12,18 @@ import io.ottla.broker.store.DataCommand.AppendAt;
 import io.ottla.broker.store.DataCommand.Compact;
 import io.ottla.broker.store.DataCommand.CreatePartition;
 import io.ottla.broker.store.DataCommand.DropPartition;
+import io.ottla.broker.store.DataCommand.DropSeeds;
 import io.ottla.broker.store.DataCommand.ExpireProducers;
 import io.ottla.broker.store.DataCommand.ForgetKafkaProducers;
 import io.ottla.broker.store.DataCommand.OfQueue;
+import io.ottla.broker.store.DataCommand.OfTransaction;
 import io.ottla.broker.store.DataCommand.RestoreIds;
 import io.ottla.broker.store.DataCommand.RestorePartition;
 import io.ottla.broker.store.DataCommand.ShortenProducers;
+import io.ottla.broker.store.DataCommand.SplitGroup;
 import io.ottla.broker.store.DataCommand.TrimFront;
 import io.ottla.broker.store.PartitionDirectories.Owned;
+import io.ottla.broker.transaction.TransactionChange.EndTransaction;
 import io.ottla.disk.Disk;
 import io.ottla.groups.queue.QueueChange;
 import io.ottla.groups.queue.QueueTable;
@@ -46,16 +51,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The replica of one data group on one broker. It has the files of its partitions, and what these
- * remember of producers, ids and queues. It also has the consumer groups that its partition of
- * {@code __consumer_offsets} records.
+ * remember of producers, ids, queues and transactions. It also has the consumer groups that its
+ * partition of {@code __consumer_offsets} records.
  *
  * <h2>On disk</h2>
  *
@@ -93,13 +102,20 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
   private final PartitionListener listener;
   private final ProducerMemory.StoreMemory memory;
   private final OtherReplicas others;
-  private final PartitionReader reader = new LocalPartitionReader(this);
+  private final PartitionReader reader = new LocalPartitionReader(this, true);
+  private final PartitionReader uncommittedReader = new LocalPartitionReader(this, false);
   private final GroupTable groups = new GroupTable();
   private final Map<PartitionId, PartitionReplica> partitions = new ConcurrentHashMap<>();
 
-  private final StoreProducers producers = new StoreProducers(partitions.values());
+  private final StoreProducers producers;
+  private final StoreTransactions transactions;
   private final StoreIds ids;
   private final QueueTable queues = new QueueTable();
+
+  /** The partitions of the seeds. Nobody reads or changes them here. Used by the apply thread. */
+  private final Map<PartitionId, PartitionReplica> handedOver = new HashMap<>();
+
+  private volatile StoreSeeds seeds = StoreSeeds.NONE;
 
   /** The directories of dropped partitions that a checkpoint may still name. */
   private final Queue<String> doomed = new ConcurrentLinkedQueue<>();
@@ -127,6 +143,8 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
     this.listener = listener;
     this.memory = memory.open();
     this.ids = new StoreIds(this.memory);
+    this.producers = new StoreProducers(partitions.values(), this.memory);
+    this.transactions = new StoreTransactions(group, this, producers, this.memory);
     this.opener =
         new PartitionOpener(this, group, disk, directories, openFiles, this.memory, others);
   }
@@ -153,7 +171,7 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
     return Collections.unmodifiableCollection(partitions.values());
   }
 
-  /** Returns a partition, if the replica has it. */
+  @Override
   public Optional<PartitionReplica> partition(UUID topicId, int partition) {
     return Optional.ofNullable(find(topicId, partition));
   }
@@ -171,13 +189,20 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
   }
 
   @Override
+  public PartitionReader uncommittedReader() {
+    return uncommittedReader;
+  }
+
+  @Override
   public Map<Long, Long> producersLastUsedMs() {
     return producers.lastUsedMs();
   }
 
   @Override
   public LongStream producerIds() {
-    return producers.ids();
+    return LongStream.concat(
+        producers.ids(),
+        transactions.table().all().stream().mapToLong(id -> id.producer().producerId()));
   }
 
   @Override
@@ -230,14 +255,25 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
         .map(
             one ->
                 new PartitionSummary(
-                    id(one.metadata()),
+                    one.metadata().id(),
                     one.startOffset(),
                     one.endOffset(),
                     one.compactableBelow(),
                     one.sizeBytes(),
                     directories.relativePath(one.directoryName()).toString(),
-                    one.log().epochs()))
+                    one.log().epochs(),
+                    one.stableOffset()))
         .toList();
+  }
+
+  @Override
+  public StoreSeeds seeds() {
+    return seeds;
+  }
+
+  @Override
+  public StoreTransactions transactions() {
+    return transactions;
   }
 
   @Override
@@ -259,14 +295,22 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
         checkpoint.isPresent()
             ? StoreCheckpoint.read(group, checkpoint.get())
             : new StoreCheckpoint(
-                group, List.of(), new ForgottenProducers(), new byte[0], new byte[0]);
+                group,
+                List.of(),
+                new ForgottenProducers(),
+                new byte[0],
+                new byte[0],
+                StoreSeeds.NONE,
+                new byte[0]);
     List<Owned> found = directories.rescan(group);
+    Set<PartitionId> ofSeeds = Set.copyOf(saved.seeds().partitions());
     for (StoreCheckpoint.PartitionCheckpoint part : saved.parts()) {
       PartitionReplica replica = opener.restore(part, found);
-      partitions.put(id(part.metadata()), replica);
+      (ofSeeds.contains(part.metadata().id()) ? handedOver : partitions)
+          .put(part.metadata().id(), replica);
       part.ids()
           .forEach(
-              piece -> ids.restore(id(part.metadata()), piece, Integer.MAX_VALUE, Long.MAX_VALUE));
+              piece -> ids.restore(part.metadata().id(), piece, Integer.MAX_VALUE, Long.MAX_VALUE));
       found.removeIf(owned -> owned.name().equals(replica.directoryName()));
     }
     for (Owned leftover : found) {
@@ -275,6 +319,8 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
       }
     }
     producers.restore(saved.forgotten());
+    seeds = saved.seeds();
+    transactions.restore(saved.transactions());
     queues.load(saved.queueTable());
     memory.holdForQueues(queues.heapBytes());
     if (saved.groupTable().length > 0) {
@@ -283,7 +329,7 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
   }
 
   private boolean isInUse(String directoryName) {
-    for (PartitionReplica replica : partitions.values()) {
+    for (PartitionReplica replica : withFiles()) {
       if (replica.directoryName().equals(directoryName)) {
         return true;
       }
@@ -298,30 +344,42 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
     ids.expire(entry.appendTimeMs());
     queues.advanceTo(entry.appendTimeMs());
     for (DataCommand command : commands) {
-      results.add(
-          switch (command) {
-            case Append append -> append(append, entry);
-            case CreatePartition create ->
-                create(create, 0, entry.index() << ORDINAL_BITS | results.size());
-            case RestorePartition restore ->
-                create(
-                    restore.creation(),
-                    restore.firstOffset(),
-                    entry.index() << ORDINAL_BITS | results.size());
-            case AppendAt append -> appendAt(append, entry);
-            case RestoreIds restore -> restoreIds(restore, entry);
-            case OfQueue queue -> changeQueue(queue);
-            case AlterPartition alter -> alter(alter);
-            case DropPartition drop -> drop(drop);
-            case TrimFront trim -> trim(trim);
-            case Compact compact -> compact(compact);
-            case ExpireProducers expire -> producers.expire(expire);
-            case ShortenProducers shorten -> producers.shorten(shorten);
-            case ForgetKafkaProducers forget -> producers.forget(forget);
-          });
+      results.add(apply(command, entry, results.size()));
     }
     memory.holdForQueues(queues.heapBytes());
     return Collections.unmodifiableList(results);
+  }
+
+  /** Applies a command, which has this place in its entry. */
+  Outcome apply(DataCommand command, Entry entry, int place) throws IOException {
+    return switch (command) {
+      case Append append -> append(append, entry);
+      case CreatePartition create -> create(create, 0, entry.index() << ORDINAL_BITS | place);
+      case RestorePartition restore ->
+          create(restore.creation(), restore.firstOffset(), entry.index() << ORDINAL_BITS | place);
+      case AppendAt append -> appendAt(append, entry);
+      case RestoreIds restore -> restoreIds(restore, entry);
+      case OfQueue queue -> changeQueue(queue);
+      case OfTransaction change -> transactions.apply(change, entry);
+      case AlterPartition alter -> alter(alter);
+      case DropPartition drop ->
+          drop(partitions.remove(new PartitionId(drop.topicId(), drop.partition())));
+      case TrimFront trim -> trim(trim);
+      case Compact compact -> compact(compact);
+      case ExpireProducers expire -> producers.expire(expire);
+      case ShortenProducers shorten -> producers.shorten(shorten);
+      case ForgetKafkaProducers forget -> producers.forget(forget);
+      case SplitGroup split -> split(split, entry);
+      case DropSeeds drop -> drop.size() == seeds.size() ? dropSeeds() : Outcome.DONE;
+    };
+  }
+
+  void endTransaction(UUID topicId, int partition, EndTransaction end) {
+    PartitionReplica replica = find(topicId, partition);
+    if (replica != null) {
+      replica.log().transactions().end(end.producerId(), end.commits(), replica.endOffset());
+      listener.appended(topicId, partition, replica.endOffset());
+    }
   }
 
   private Outcome changeQueue(OfQueue command) throws IOException {
@@ -331,7 +389,7 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
     }
     QueueKey key = new QueueKey(command.topicId(), command.partition(), command.source());
     QueueChange change = QueueChange.read(command.change());
-    var result = queues.apply(key, change, replica.startOffset(), replica.endOffset());
+    var result = queues.apply(key, change, replica.startOffset(), replica.stableOffset());
     if (change instanceof QueueChange.Open) {
       listener.appended(key.topicId(), key.partition(), replica.endOffset());
     }
@@ -351,13 +409,18 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
       return Outcome.INVALID_BATCH;
     }
     Outcome refusal = producers.refusal(replica, append.claim(), batch, entry.appendTimeMs());
+    if (refusal == null
+        && append.claim().orElse(null) instanceof Claim.OfBatch(_, long number)
+        && number != 0) {
+      refusal = transactions.admit(replica, batch, number);
+    }
     if (refusal != null) {
       return refusal;
     }
     if (!(append.claim().orElse(null) instanceof IdClaim claim)) {
       return write(replica, append, batch, entry);
     }
-    PartitionId partition = id(replica.metadata());
+    PartitionId partition = replica.metadata().id();
     Map<Integer, IdWindow.Remembered> known = ids.known(partition, claim);
     Outcome.Appended appended = null;
     if (known.isEmpty()) {
@@ -434,7 +497,7 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
     if (replica == null) {
       return Outcome.NO_SUCH_PARTITION;
     }
-    ids.restore(id(replica.metadata()), restore.ids(), restore.mostIds(), entry.appendTimeMs());
+    ids.restore(replica.metadata().id(), restore.ids(), restore.mostIds(), entry.appendTimeMs());
     return Outcome.DONE;
   }
 
@@ -447,14 +510,61 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
     return Outcome.DONE;
   }
 
-  private Outcome drop(DropPartition drop) throws IOException {
-    PartitionReplica replica = partitions.remove(new PartitionId(drop.topicId(), drop.partition()));
+  private Outcome split(SplitGroup split, Entry entry) throws IOException {
+    if (split.size() > seeds.size()) {
+      dropSeeds(); // a split begins only after the last one is over
+      SortedMap<Integer, byte[]> states = new TreeMap<>();
+      for (var child : split.children().entrySet()) {
+        states.put(
+            child.getKey(), handOver(child.getKey(), split.size(), Set.copyOf(child.getValue())));
+      }
+      seeds = new StoreSeeds(split.size(), entry.term(), entry.index(), states);
+    }
+    return Outcome.DONE;
+  }
+
+  /** Takes partitions out of service, and returns the state with which their new group begins. */
+  private byte[] handOver(int child, int size, Set<PartitionId> leaving) throws IOException {
+    List<StoreCheckpoint.PartitionCheckpoint> parts = new ArrayList<>();
+    for (PartitionId id : leaving) {
+      PartitionReplica replica = partitions.remove(id);
+      if (replica != null) {
+        handedOver.put(id, replica);
+        replica.log().closeSegment();
+        parts.add(captureOf(replica).checkpoint());
+        ids.drop(id);
+        listener.dropped(id.topicId(), id.partition());
+      }
+    }
+    byte[] theirQueues =
+        queues.handOver(key -> leaving.contains(new PartitionId(key.topicId(), key.partition())));
+    return new StoreCheckpoint(
+            child,
+            parts,
+            producers.forgotten(),
+            new byte[0],
+            theirQueues,
+            StoreSeeds.NONE,
+            transactions.handOver(child, size))
+        .toBytes();
+  }
+
+  private Outcome dropSeeds() throws IOException {
+    seeds = seeds.dropped();
+    for (PartitionReplica replica : handedOver.values()) {
+      drop(replica);
+    }
+    handedOver.clear();
+    return Outcome.DONE;
+  }
+
+  private Outcome drop(@Nullable PartitionReplica replica) throws IOException {
     if (replica != null) {
       replica.markDropped();
       replica.producers().release();
       replica.kafkaProducers().release();
-      ids.drop(id(replica.metadata()));
-      queues.drop(drop.topicId(), drop.partition());
+      ids.drop(replica.metadata().id());
+      queues.drop(replica.topicId(), replica.partition());
       try {
         replica.log().close();
         replica.movedAside(directories.moveAside(replica.directoryName(), replica.metadata()));
@@ -466,7 +576,7 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
         throw e;
       }
       doomed.add(replica.directoryName());
-      listener.dropped(drop.topicId(), drop.partition());
+      listener.dropped(replica.topicId(), replica.partition());
     }
     return Outcome.DONE;
   }
@@ -507,19 +617,25 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
 
   @Override
   public Capture capture() {
-    List<StoreCapture.PartitionCapture> parts = new ArrayList<>(partitions.size());
-    for (PartitionReplica replica : partitions.values()) {
-      parts.add(
-          new StoreCapture.PartitionCapture(
-              replica,
-              replica.config(),
-              replica.log().capture(),
-              replica.producers().snapshot(),
-              replica.kafkaProducers().snapshot(),
-              ids.snapshot(id(replica.metadata()), Long.MAX_VALUE)));
-    }
-    var tables = new StoreCapture.CapturedTables(groups.capture(), queues.toBytes());
+    var parts = withFiles().stream().map(this::captureOf).toList();
+    var tables =
+        new StoreCapture.CapturedTables(
+            groups.capture(), queues.toBytes(), seeds, transactions.capture());
     return new StoreCapture(group, disk, directories, parts, tables, producers.forgotten(), doomed);
+  }
+
+  private StoreCapture.PartitionCapture captureOf(PartitionReplica replica) {
+    return new StoreCapture.PartitionCapture(
+        replica,
+        replica.config(),
+        replica.log().capture(),
+        replica.producers().snapshot(),
+        replica.kafkaProducers().snapshot(),
+        ids.snapshot(replica.metadata().id(), Long.MAX_VALUE));
+  }
+
+  private List<PartitionReplica> withFiles() {
+    return Stream.concat(partitions.values().stream(), handedOver.values().stream()).toList();
   }
 
   @Override
@@ -541,12 +657,8 @@ public final class PartitionStore implements ReplicatedState, LedReplica {
   @Override
   public void close() throws IOException {
     memory.close();
-    for (PartitionReplica replica : partitions.values()) {
+    for (PartitionReplica replica : withFiles()) {
       replica.log().close();
     }
-  }
-
-  private static PartitionId id(PartitionMetadata metadata) {
-    return new PartitionId(metadata.topicId(), metadata.partition());
   }
 }

@@ -1,6 +1,7 @@
 package io.ottla.broker.store;
 
 import io.ottla.log.segment.EpochHistory;
+import org.jspecify.annotations.Nullable;
 
 /** What readers on other nodes keep of a partition, so that they need not ask for it. Immutable. */
 public record PartitionSummary(
@@ -10,4 +11,10 @@ public record PartitionSummary(
     long compactableBelow,
     long sizeBytes,
     String directory,
-    EpochHistory epochs) {}
+    EpochHistory epochs,
+    @Nullable Long stableOffset) {
+  /** Returns the stable end. A build from before transactions does not tell one. */
+  public long stableEnd() {
+    return stableOffset == null ? endOffset : Math.min(stableOffset, endOffset);
+  }
+}

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.function.Supplier;
 
 /**
  * The state of a store at one index. The apply thread creates it. The checkpoint thread uses it
@@ -36,11 +37,17 @@ final class StoreCapture implements ReplicatedState.Capture {
       LogCapture log,
       PartitionProducers.Snapshot producers,
       KafkaProducers.Snapshot kafkaProducers,
-      List<IdWindow.Snapshot> ids) {}
+      List<IdWindow.Snapshot> ids) {
+    StoreCheckpoint.PartitionCheckpoint checkpoint() {
+      return new StoreCheckpoint.PartitionCheckpoint(
+          replica.metadata(), config, log.checkpoint(), producers, kafkaProducers, ids);
+    }
+  }
 
-  /** The consumer groups and the queues at that index. */
+  /** The consumer groups, the queues, the seeds and the transactions at that index. */
   @SuppressWarnings("ArrayRecordComponent") // handed on, never compared
-  record CapturedTables(GroupTable.Snapshot groups, byte[] queues) {}
+  record CapturedTables(
+      GroupTable.Snapshot groups, byte[] queues, StoreSeeds seeds, Supplier<byte[]> transactions) {}
 
   /**
    * Creates a capture.
@@ -114,18 +121,15 @@ final class StoreCapture implements ReplicatedState.Capture {
 
   @Override
   public byte[] state() {
-    List<StoreCheckpoint.PartitionCheckpoint> states = new ArrayList<>(parts.size());
-    for (PartitionCapture part : parts) {
-      states.add(
-          new StoreCheckpoint.PartitionCheckpoint(
-              part.replica().metadata(),
-              part.config(),
-              part.log().checkpoint(),
-              part.producers(),
-              part.kafkaProducers(),
-              part.ids()));
-    }
-    return new StoreCheckpoint(group, states, forgotten, tables.groups().toBytes(), tables.queues())
+    var states = parts.stream().map(PartitionCapture::checkpoint).toList();
+    return new StoreCheckpoint(
+            group,
+            states,
+            forgotten,
+            tables.groups().toBytes(),
+            tables.queues(),
+            tables.seeds(),
+            tables.transactions().get())
         .toBytes();
   }
 

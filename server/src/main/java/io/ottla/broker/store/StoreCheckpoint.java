@@ -39,6 +39,8 @@ import java.util.UUID;
  * tag 5  ids          up to its end: long topicId msb, lsb | int partition | a piece of its
  *                     IdWindow, sorted likewise. Missing if there are none
  * tag 6  queues       QueueTable. Missing if there are neither queues nor delays
+ * tag 7  seeds        StoreSeeds. Missing if the group has never split
+ * tag 8  transactions StoreTransactions. Missing if the group has had no transaction or split
  * }</pre>
  *
  * The bytes are the same on every replica. The checkpoint file that contains them has the checksum.
@@ -49,7 +51,9 @@ record StoreCheckpoint(
     List<PartitionCheckpoint> parts,
     ForgottenProducers forgotten,
     byte[] groupTable,
-    byte[] queueTable) {
+    byte[] queueTable,
+    StoreSeeds seeds,
+    byte[] transactions) {
   private static final byte VERSION = 2;
   private static final int HEADER_BYTES = 1 + Integer.BYTES;
   private static final int SECTION_HEADER_BYTES = 1 + Integer.BYTES;
@@ -59,6 +63,8 @@ record StoreCheckpoint(
   private static final byte KAFKA_PRODUCERS = 4;
   private static final byte IDS = 5;
   private static final byte QUEUES = 6;
+  private static final byte SEEDS = 7;
+  private static final byte TRANSACTIONS = 8;
   private static final Comparator<PartitionCheckpoint> ORDER =
       Comparator.<PartitionCheckpoint, UUID>comparing(part -> part.metadata().topicId())
           .thenComparingInt(part -> part.metadata().partition());
@@ -102,6 +108,12 @@ record StoreCheckpoint(
     }
     if (queueTable.length > 0) {
       sections.add(new Section(QUEUES, out -> out.write(queueTable)));
+    }
+    if (seeds.size() > 0) {
+      sections.add(new Section(SEEDS, seeds::writeTo));
+    }
+    if (transactions.length > 0) {
+      sections.add(new Section(TRANSACTIONS, out -> out.write(transactions)));
     }
     try {
       int[] bodyBytes = new int[sections.size()];
@@ -221,6 +233,8 @@ record StoreCheckpoint(
     List<PartitionCheckpoint> parts = List.of();
     byte[] groupTable = new byte[0];
     byte[] queueTable = new byte[0];
+    byte[] transactions = new byte[0];
+    StoreSeeds seeds = StoreSeeds.NONE;
     ForgottenProducers forgotten = new ForgottenProducers();
     Map<PartitionId, PartitionProducers.Snapshot> producers = Map.of();
     Map<PartitionId, KafkaProducers.Snapshot> kafkaProducers = Map.of();
@@ -241,6 +255,8 @@ record StoreCheckpoint(
         case PARTITIONS -> parts = readPartitions(group, section(in, bytes, bodyBytes));
         case GROUPS -> groupTable = in.readNBytes(bodyBytes);
         case QUEUES -> queueTable = in.readNBytes(bodyBytes);
+        case TRANSACTIONS -> transactions = in.readNBytes(bodyBytes);
+        case SEEDS -> seeds = StoreSeeds.readFrom(section(in, bytes, bodyBytes));
         case PRODUCERS -> {
           DataInputStream section = section(in, bytes, bodyBytes);
           forgotten = new ForgottenProducers(ExpiredProducers.readFrom(section), forgotten.kafka());
@@ -260,14 +276,15 @@ record StoreCheckpoint(
     }
     List<PartitionCheckpoint> whole = new ArrayList<>(parts.size());
     for (PartitionCheckpoint part : parts) {
-      PartitionId id = new PartitionId(part.metadata().topicId(), part.metadata().partition());
+      PartitionId id = part.metadata().id();
       whole.add(
           part.with(
               producers.getOrDefault(id, PartitionProducers.Snapshot.EMPTY),
               kafkaProducers.getOrDefault(id, KafkaProducers.Snapshot.EMPTY),
               ids.getOrDefault(id, List.of())));
     }
-    return new StoreCheckpoint(group, whole, forgotten, groupTable, queueTable);
+    return new StoreCheckpoint(
+        group, whole, forgotten, groupTable, queueTable, seeds, transactions);
   }
 
   /** Returns a stream of only the next bytes, which are not copied. */

@@ -5,11 +5,21 @@ import io.ottla.broker.sequence.Claim;
 import io.ottla.broker.sequence.ForgottenProducers;
 import io.ottla.broker.sequence.IdClaim;
 import io.ottla.broker.sequence.ProducerClaim;
+import io.ottla.broker.sequence.ProducerClaim.ProducerKey;
+import io.ottla.broker.sequence.ProducerMemory;
 import io.ottla.broker.sequence.SequenceVerdict;
 import io.ottla.broker.store.DataCommand.ExpireProducers;
 import io.ottla.broker.store.DataCommand.ForgetKafkaProducers;
 import io.ottla.broker.store.DataCommand.ShortenProducers;
+import io.ottla.broker.transaction.TransactionVerdict;
 import io.ottla.log.batch.RecordBatch;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
@@ -22,19 +32,29 @@ import org.jspecify.annotations.Nullable;
  * The rules by which a store appends a batch with a claim, from what its partitions remember of
  * producers. The answers depend only on the entries so far, so all replicas give the same ones.
  *
- * <p>Only the group's apply thread uses an instance, except for {@link #ids}, {@link #lastUsedMs}
- * and {@link #wouldForget}, which any thread may call.
+ * <p>Only the group's apply thread uses an instance, except for {@link #judgePromise}, {@link
+ * #hasPromised}, {@link #ids}, {@link #lastUsedMs} and {@link #wouldForget}, which any thread may
+ * call.
  */
 final class StoreProducers {
   private final Collection<PartitionReplica> partitions;
+  private final ProducerMemory.StoreMemory memory;
   private ForgottenProducers forgotten = new ForgottenProducers();
+
+  /**
+   * The sequences of the transactions that the group has decided. The monitor guards changes of
+   * them and of the forgotten HTTP producers.
+   */
+  private volatile PartitionProducers promised;
 
   /**
    * Creates the rules of a store.
    *
    * @param partitions a live view of the store's partitions
    */
-  StoreProducers(Collection<PartitionReplica> partitions) {
+  StoreProducers(Collection<PartitionReplica> partitions, ProducerMemory.StoreMemory memory) {
+    this.memory = memory;
+    this.promised = new PartitionProducers(memory);
     this.partitions = partitions;
   }
 
@@ -62,7 +82,7 @@ final class StoreProducers {
           forgotten.http().contains(ofRequest.producer().producerId())
               ? Outcome.PRODUCER_EXPIRED
               : replica.producers().refusal(ofRequest, nowMs);
-      case Claim.OfBatch(boolean isOldest) ->
+      case Claim.OfBatch(boolean isOldest, _) ->
           BatchSequence.isIn(batch)
               ? refusal(replica, BatchSequence.of(batch), isOldest)
               : Outcome.INVALID_BATCH;
@@ -105,7 +125,44 @@ final class StoreProducers {
     }
   }
 
-  Outcome expire(ExpireProducers expire) {
+  synchronized TransactionVerdict judgePromise(ProducerClaim claim) {
+    return forgotten.http().contains(claim.producer().producerId())
+        ? TransactionVerdict.SEQUENCE_TOO_OLD
+        : promised.judgeWhole(claim);
+  }
+
+  boolean hasPromised(ProducerKey producer) {
+    return promised.knows(producer);
+  }
+
+  synchronized void promised(ProducerClaim claim, long nowMs) {
+    promised.appended(claim, 0, 1, nowMs);
+  }
+
+  synchronized ByteBuffer savePromised() {
+    var bytes = new ByteArrayOutputStream();
+    try {
+      promised.snapshot().writeTo(new DataOutputStream(bytes));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return ByteBuffer.wrap(bytes.toByteArray());
+  }
+
+  void restorePromised(ByteBuffer saved) throws IOException {
+    if (saved.hasRemaining()) {
+      byte[] bytes = new byte[saved.remaining()];
+      saved.get(bytes);
+      promised =
+          new PartitionProducers(
+              PartitionProducers.Snapshot.readFrom(
+                  new DataInputStream(new ByteArrayInputStream(bytes))),
+              memory);
+    }
+  }
+
+  synchronized Outcome expire(ExpireProducers expire) {
+    promised.forget(expire.producerIds());
     for (PartitionReplica replica : partitions) {
       replica.producers().forget(expire.producerIds());
     }
@@ -113,7 +170,8 @@ final class StoreProducers {
     return Outcome.DONE;
   }
 
-  Outcome shorten(ShortenProducers shorten) {
+  synchronized Outcome shorten(ShortenProducers shorten) {
+    promised.shorten(shorten.usedBeforeMs(), shorten.keep());
     for (PartitionReplica replica : partitions) {
       replica.producers().shorten(shorten.usedBeforeMs(), shorten.keep());
     }
@@ -128,9 +186,10 @@ final class StoreProducers {
   }
 
   boolean wouldForget(ShortenProducers shorten) {
-    return partitions.stream()
-        .anyMatch(
-            replica -> replica.producers().wouldForget(shorten.usedBeforeMs(), shorten.keep()));
+    return promised.wouldForget(shorten.usedBeforeMs(), shorten.keep())
+        || partitions.stream()
+            .anyMatch(
+                replica -> replica.producers().wouldForget(shorten.usedBeforeMs(), shorten.keep()));
   }
 
   boolean wouldForget(ForgetKafkaProducers forget) {
@@ -149,6 +208,7 @@ final class StoreProducers {
   /** Returns the time at which each remembered HTTP producer last sent something, by its id. */
   Map<Long, Long> lastUsedMs() {
     Map<Long, Long> latest = new HashMap<>();
+    promised.lastUsedMs(latest);
     for (PartitionReplica replica : partitions) {
       replica.producers().lastUsedMs(latest);
     }

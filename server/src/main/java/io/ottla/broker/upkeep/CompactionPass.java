@@ -88,7 +88,16 @@ final class CompactionPass {
    * @throws IOException if the replica cannot be read
    */
   long run(long cleanOffset) throws IOException {
-    List<SegmentSummary> segments = reader.segments(id.topicId(), id.partition());
+    // The segment with the stable end is left alone, as the active one is.
+    long stableOffset =
+        reader
+            .stableRange(id.topicId(), id.partition())
+            .map(PartitionReader.Range::endOffset)
+            .orElse(0L);
+    List<SegmentSummary> segments =
+        reader.segments(id.topicId(), id.partition()).stream()
+            .filter(segment -> segment.baseOffset() <= stableOffset)
+            .toList();
     if (!isWorthIt(segments, cleanOffset)) {
       return cleanOffset;
     }

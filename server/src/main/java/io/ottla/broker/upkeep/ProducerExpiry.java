@@ -76,14 +76,16 @@ public final class ProducerExpiry {
         cluster.viewIsCurrent()
             && cluster.isAdministeredHere()
             && !cluster.view().producers().isEmpty();
-    for (DataGroup group : cluster.dataGroups()) {
+    List<? extends DataGroup> asked = cluster.dataGroups();
+    for (DataGroup group : asked) {
       Optional<Map<Long, Long>> used =
           complete ? group.ask(new LeaderQuestion.ProducersLastUsed()) : Optional.empty();
       complete = used.isPresent();
       used.ifPresent(
           found -> found.forEach((id, usedMs) -> lastUsedMs.merge(id, usedMs, Math::max)));
     }
-    if (complete) {
+    // A group that has split meanwhile has answered for only a part of its partitions.
+    if (complete && cluster.provesView() && cluster.dataGroups().size() == asked.size()) {
       List<Long> idle = idle(lastUsedMs);
       for (int from = 0; from < idle.size(); from += MOST_AT_ONCE) {
         expire(idle.subList(from, Math.min(idle.size(), from + MOST_AT_ONCE)));

@@ -7,11 +7,13 @@ import io.ottla.broker.store.DataCommand;
 import io.ottla.broker.store.LedReplica;
 import io.ottla.broker.store.PartitionConfig;
 import io.ottla.broker.store.PartitionId;
+import io.ottla.broker.store.StoreSeeds;
 import io.ottla.groups.queue.QueueChange;
 import io.ottla.groups.queue.QueueTable.QueueKey;
 import io.ottla.loop.Activity;
 import io.ottla.loop.Loop;
 import io.ottla.loop.Nudge;
+import io.ottla.metadata.ClusterIdentity;
 import io.ottla.metadata.ClusterView;
 import io.ottla.metadata.MetadataCommand;
 import io.ottla.metadata.Queue.QueueSource;
@@ -25,6 +27,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
@@ -131,7 +135,8 @@ public final class Reconciler implements AutoCloseable {
   /** Returns the topic's partitions at their leaders; empty if one of its groups has none. */
   private Optional<Map<Integer, PartitionConfig>> configs(Topic topic) {
     Map<Integer, PartitionConfig> present = new HashMap<>();
-    for (int number : new HashSet<>(topic.groupOfPartition())) {
+    for (int number :
+        new HashSet<>(cluster.view().topic(topic.id()).orElse(topic).groupOfPartition())) {
       var ofGroup = cluster.dataGroup(number).ask(new LeaderQuestion.TopicConfigs(topic.id()));
       if (ofGroup.isEmpty()) {
         return Optional.empty();
@@ -204,6 +209,10 @@ public final class Reconciler implements AutoCloseable {
       commands = difference(group.number(), present, cluster.view());
     }
     commands.addAll(queueDifference(group.number(), led.get().queues().keys()));
+    // This reads the view last, and goes alone. So the group gets commands of older views only
+    // before
+    // its split, and those of newer views only after it.
+    commands = splitStep(group.number(), led.get().seeds()).map(List::of).orElse(commands);
     if (led.get().queues().wantsEntry(cluster.clock().millis())) {
       group.accumulator().submitAndAwait(List.of());
     }
@@ -218,6 +227,34 @@ public final class Reconciler implements AutoCloseable {
           part.size(),
           outcome);
     }
+  }
+
+  /**
+   * Returns the command that hands partitions to the group's children, or that drops them once the
+   * children have them.
+   */
+  private Optional<DataCommand> splitStep(int group, StoreSeeds seeds) {
+    ClusterView view = cluster.view();
+    ClusterIdentity identity = view.identity().orElseThrow();
+    int size = identity.dataGroups();
+    if (group > identity.parents() || seeds.size() >= size) {
+      return seeds.areOf(size) && cluster.hasFinishedSplit(size)
+          ? Optional.of(new DataCommand.DropSeeds(size))
+          : Optional.empty();
+    }
+    SortedMap<Integer, List<PartitionId>> children = new TreeMap<>();
+    for (int child = group + identity.parents(); child <= size; child += identity.parents()) {
+      children.put(child, new ArrayList<>());
+    }
+    for (Topic topic : view.topics()) {
+      for (int partition = 0; partition < topic.partitions(); partition++) {
+        List<PartitionId> ofChild = children.get(topic.groupOfPartition().get(partition));
+        if (ofChild != null) {
+          ofChild.add(new PartitionId(topic.id(), partition));
+        }
+      }
+    }
+    return Optional.of(new DataCommand.SplitGroup(size, children));
   }
 
   /** Returns the commands that open and close queues. A close needs the same proof as a drop. */
@@ -267,11 +304,14 @@ public final class Reconciler implements AutoCloseable {
     for (Topic topic : view.topics()) {
       PartitionConfig config = PartitionConfig.of(topic.config());
       for (int partition = 0; partition < topic.partitions(); partition++) {
+        PartitionId id = new PartitionId(topic.id(), partition);
+        if (view.identity().orElseThrow().parents() > 0
+            || topic.groupOfPartition().get(partition) == group) {
+          wanted.add(id); // one of a child is handed over, and never dropped
+        }
         if (topic.groupOfPartition().get(partition) != group) {
           continue;
         }
-        PartitionId id = new PartitionId(topic.id(), partition);
-        wanted.add(id);
         if (!present.containsKey(id)) {
           commands.add(
               new DataCommand.CreatePartition(topic.id(), topic.name(), partition, config));

@@ -323,6 +323,19 @@ public final class QueueState {
       return leased.hasLease(lease);
     }
 
+    /** Returns whether the ack's lease still holds each of its events. */
+    public boolean awaitsAll(Ack ack) {
+      return !isLost(ack)
+          && leased.within(ack.first(), ack.end()).stream().mapToLong(Run::count).sum()
+              == ack.end() - ack.first();
+    }
+
+    /** Returns whether each event of the ack was given and finished, by any worker. */
+    public boolean isFinished(Ack ack) {
+      return ack.end() <= next
+          && all.stream().noneMatch(runs -> runs.hasAny(ack.first(), ack.end()));
+    }
+
     /**
      * Returns whether an ack would still end its lease of its first event, so that it is no
      * repetition.

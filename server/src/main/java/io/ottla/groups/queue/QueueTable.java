@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * The queues of one replica of a data group, and the events that their publishers have delayed.
@@ -148,6 +149,22 @@ public final class QueueTable {
   public synchronized void drop(UUID topicId, int partition) {
     trim(topicId, partition, QueueState.NEVER);
     states.keySet().removeIf(key -> key.topicId().equals(topicId) && key.partition() == partition);
+  }
+
+  /**
+   * Takes the queues and the delays of some partitions out, and returns them as the bytes of a
+   * table.
+   */
+  public synchronized byte[] handOver(Predicate<QueueKey> leaves) {
+    QueueTable other = new QueueTable();
+    for (QueueKey key : states.keySet().stream().filter(leaves).toList()) {
+      stateBytes -= heapBytes(key);
+      other.states.put(key, states.remove(key));
+    }
+    for (QueueKey key : delays.keySet().stream().filter(leaves).toList()) {
+      other.delays.put(key, delays.remove(key));
+    }
+    return other.toBytes();
   }
 
   public synchronized Set<QueueKey> keys() {

@@ -264,6 +264,10 @@ public final class Fields {
 
   /** Returns a list of objects, each with its own fields; empty if the field was not given. */
   public List<Fields> objects(String name, Set<String> known) throws InvalidJsonException {
+    return objects(name, KnownFields.of(known));
+  }
+
+  List<Fields> objects(String name, KnownFields all) throws InvalidJsonException {
     Object value = values.get(name);
     if (value == null) {
       return List.of();
@@ -271,7 +275,7 @@ public final class Fields {
     if (!(value instanceof List<?> elements)) {
       throw invalid(name, "must be a list of objects");
     }
-    KnownFields all = KnownFields.of(known);
+
     List<Fields> objects = new ArrayList<>();
     for (Object element : elements) {
       if (!(element instanceof Map<?, ?> members)) {

@@ -8,6 +8,8 @@ import io.ottla.broker.node.Nodes;
 import io.ottla.broker.observe.ClusterNumbers;
 import io.ottla.broker.queue.ServedQueue;
 import io.ottla.broker.serve.ServingCluster;
+import io.ottla.broker.store.LedReplica;
+import io.ottla.broker.transaction.TransactionalId;
 import io.ottla.groups.queue.QueueState.QueueCounts;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
@@ -92,7 +94,14 @@ public final class GetMetrics implements RequestHandler {
     addRequests(scrape);
     for (ServingCluster cluster : use.servedClusters()) {
       use.queues(Rights.ALL, Action.DESCRIBE).in(cluster).forEach(one -> addQueue(scrape, one));
+      addTransactions(scrape, cluster);
     }
+    use.transactionCounts()
+        .ends()
+        .forEach(
+            (labels, count) ->
+                scrape.add(Metric.TRANSACTIONS, count.sum(), labels.toArray(String[]::new)));
+    scrape.set(Metric.TRANSACTION_TIME, use.transactionCounts().httpNanos());
     counts.kafka().ifPresent(numbers -> addKafka(scrape, numbers));
     use.observeDeployment().nodes().ifPresent(nodes -> addNodes(scrape, nodes));
     scrape.set(Metric.PRODUCE_TIME, use.produceEvents(Rights.ALL).counts().nanos());
@@ -167,6 +176,31 @@ public final class GetMetrics implements RequestHandler {
       long age = queue.oldest().map(at -> at.until(Instant.now()).toSeconds()).orElse(0L);
       scrape.add(Metric.QUEUE_OLDEST, Math.max(0, age), cluster, name);
     }
+  }
+
+  private static void addTransactions(Scrape scrape, ServingCluster cluster) {
+    long nowMs = cluster.clock().millis();
+    long openSinceMs = nowMs;
+    long owedSinceMs = nowMs;
+    for (LedReplica led :
+        cluster.dataGroups().stream().flatMap(group -> group.ledHere().stream()).toList()) {
+      List<TransactionalId> open = led.transactions().table().withOpen();
+      openSinceMs =
+          open.stream().mapToLong(TransactionalId::sinceMs).reduce(openSinceMs, Math::min);
+      owedSinceMs = Math.min(owedSinceMs, led.transactions().promises().oldestMs().orElse(nowMs));
+      scrape.add(Metric.TRANSACTIONS_OPEN, open.size(), cluster.name());
+      scrape.add(Metric.PROMISES_OWED, led.transactions().promises().owedBytes(), cluster.name());
+      led.partitions()
+          .forEach(
+              one ->
+                  scrape.add(
+                      Metric.UNSTABLE_EVENTS,
+                      Math.max(0, one.endOffset() - one.stableOffset()),
+                      cluster.name(),
+                      one.topicName()));
+    }
+    scrape.add(Metric.TRANSACTION_OLDEST, (nowMs - openSinceMs) / 1e3, cluster.name());
+    scrape.add(Metric.PROMISE_OLDEST, (nowMs - owedSinceMs) / 1e3, cluster.name());
   }
 
   private static void addKafka(Scrape scrape, KafkaNumbers numbers) {

@@ -51,6 +51,40 @@ enum Metric {
       "queue",
       "outcome"),
 
+  TRANSACTIONS(
+      COUNTER,
+      "ottla_transactions_total",
+      "Transactions that were committed, aborted, timed_out or fenced.",
+      "outcome",
+      "protocol"),
+  TRANSACTION_TIME(
+      HISTOGRAM,
+      "ottla_transaction_duration_seconds",
+      "Time of transactions over HTTP that were committed."),
+  TRANSACTIONS_OPEN(
+      GAUGE,
+      "ottla_transactions_open",
+      "Open transactions of Kafka's clients that this node coordinates.",
+      "cluster"),
+  TRANSACTION_OLDEST(
+      GAUGE,
+      "ottla_transaction_oldest_seconds",
+      "Age of the oldest open transaction. Readers wait for it.",
+      "cluster"),
+  PROMISES_OWED(
+      GAUGE,
+      "ottla_promises_owed_bytes",
+      "Parts of decided transactions that are not known to be in their partitions.",
+      "cluster"),
+  PROMISE_OLDEST(
+      GAUGE, "ottla_promise_oldest_seconds", "Age of the oldest part that is owed.", "cluster"),
+  UNSTABLE_EVENTS(
+      GAUGE,
+      "ottla_unstable_events",
+      "Events behind an open transaction, in the partitions that this node leads.",
+      "cluster",
+      "topic"),
+
   PRODUCE_TIME(
       HISTOGRAM,
       "ottla_produce_duration_seconds",

@@ -187,6 +187,7 @@ public record Problem(
           NODE_NOT_FOUND,
           TOPIC_NOT_FOUND,
           CONSUMER_NOT_FOUND,
+          TRANSACTION_NOT_FOUND,
           QUEUE_NOT_FOUND,
           GROUP_NOT_FOUND ->
           404;
@@ -200,6 +201,8 @@ public record Problem(
           GROUP_ACTIVE,
           GROUP_PROTOCOL,
           NOT_ASSIGNED,
+          ALREADY_COMMITTED,
+          LEASE_LOST,
           POSITION_LOST,
           POLL_SUPERSEDED,
           UNKNOWN_PRODUCER,

@@ -134,11 +134,22 @@ public final class ClusterRoutes {
     return Reply.json(200, CheckJson.of(found));
   }
 
-  /** {@code PATCH /cluster/{name}}: changes the ports for Kafka's clients. */
+  /** {@code PATCH /cluster/{name}}: changes the ports for Kafka's clients, or adds brokers. */
   private Reply alter(Request request) throws InvalidJsonException, ProblemException {
-    OptionalInt kafkaPort = kafkaPort(request.fields(Set.of("kafka_port")));
+    Fields fields = request.fields(Set.of("kafka_port", "num_brokers"));
+    OptionalInt kafkaPort = kafkaPort(fields);
+    OptionalInt brokers = fields.integer("num_brokers", 1, ClusterIdentity.MAX_BROKERS);
+    if (brokers.isPresent() && kafkaPort.isPresent()) {
+      throw fields.invalid("num_brokers", "must be the only change of its request");
+    }
+    String name = request.pathParameter(0);
     return Reply.json(
-        200, ClusterJson.of(orProblem(use.clusters().alter(request.pathParameter(0), kafkaPort))));
+        200,
+        ClusterJson.of(
+            orProblem(
+                brokers.isPresent()
+                    ? use.clusters().split(name, brokers.getAsInt())
+                    : use.clusters().alter(name, kafkaPort))));
   }
 
   /** Returns the choice of ports, for which {@code null} stands for none. */

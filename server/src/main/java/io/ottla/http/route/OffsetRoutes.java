@@ -75,6 +75,11 @@ public final class OffsetRoutes {
             field, "\"" + field + "\" resets a group and cannot stand beside \"consumer_id\".");
       }
     }
+    return commitOf(fields, consumerId);
+  }
+
+  static CommitRequest.ByConsumer commitOf(Fields fields, long consumerId)
+      throws InvalidJsonException {
     Optional<String> cursor = fields.text("cursor");
     if (!fields.has("offsets")) {
       return cursor.isPresent()

@@ -5,6 +5,9 @@ import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import io.ottla.broker.administer.TopicDescription;
 import io.ottla.broker.administer.TopicDescription.PartitionDescription;
 import io.ottla.broker.administer.TopicDescription.ReplicaDescription;
+import io.ottla.broker.transact.DescribeTransactions.TransactionDescription;
+import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -21,7 +24,36 @@ record PartitionJson(
     List<Integer> replicas,
     long startOffset,
     long endOffset,
-    @JsonInclude(Include.NON_ABSENT) Optional<List<ReplicaDescription>> replicaDetails) {
+    @JsonInclude(Include.NON_ABSENT) Optional<List<ReplicaDescription>> replicaDetails,
+    @JsonInclude(Include.NON_ABSENT) Optional<Long> stableOffset,
+    @JsonInclude(Include.NON_ABSENT) Optional<AwaitedJson> waitsFor) {
+  /** The open transaction that holds the partition's readers back. */
+  record AwaitedJson(String transactionalId, Instant since) {}
+
+  /** Returns this partition with the first of these transactions in it. */
+  PartitionJson behind(String topic, List<TransactionDescription> open) {
+    return open.stream()
+        .flatMap(
+            one ->
+                one.partitions().stream()
+                    .filter(held -> held.partition() == partition && held.topic().equals(topic))
+                    .map(
+                        held ->
+                            new PartitionJson(
+                                partition,
+                                leader,
+                                replicas,
+                                startOffset,
+                                endOffset,
+                                replicaDetails,
+                                Optional.of(Math.max(startOffset, held.firstOffset())),
+                                Optional.of(
+                                    new AwaitedJson(
+                                        one.id().name(),
+                                        Instant.ofEpochMilli(one.id().sinceMs()))))))
+        .min(Comparator.comparing(one -> one.stableOffset().orElseThrow()))
+        .orElse(this);
+  }
 
   /** Returns the partitions of a topic, without the details of their replicas. */
   public static List<PartitionJson> of(TopicDescription topic) {
@@ -42,6 +74,8 @@ record PartitionJson(
         partition.replicas(),
         partition.startOffset(),
         partition.endOffset(),
-        replicaDetails);
+        replicaDetails,
+        Optional.empty(),
+        Optional.empty());
   }
 }

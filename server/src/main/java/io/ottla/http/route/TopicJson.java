@@ -1,6 +1,7 @@
 package io.ottla.http.route;
 
 import io.ottla.broker.administer.TopicDescription;
+import io.ottla.broker.transact.DescribeTransactions.TransactionDescription;
 import io.ottla.http.json.JsonDocument;
 import io.ottla.metadata.TopicConfig;
 import java.time.Instant;
@@ -27,6 +28,10 @@ record TopicJson(
     List<PartitionJson> partitions) {
 
   static TopicJson of(TopicDescription topic) {
+    return of(topic, List.of());
+  }
+
+  static TopicJson of(TopicDescription topic, List<TransactionDescription> open) {
     TopicConfig config = topic.config();
     Number retentionHours = JsonDocument.number(config.retentionHours());
     return new TopicJson(
@@ -45,6 +50,8 @@ record TopicJson(
         config.maxRecordBytes(),
         config.timestampType().text(),
         Instant.ofEpochMilli(topic.createdAtMs()),
-        PartitionJson.withReplicas(topic));
+        PartitionJson.withReplicas(topic).stream()
+            .map(one -> one.behind(topic.name(), open))
+            .toList());
   }
 }

@@ -97,7 +97,8 @@ public final class TopicRoutes {
     Optional<String> cluster = request.fields(Set.of("cluster")).text("cluster");
     TopicDescription topic =
         orProblem(use.describeTopics(request.rights()).one(cluster, request.pathParameter(0)));
-    return Reply.json(200, TopicJson.of(topic));
+    return Reply.json(
+        200, TopicJson.of(topic, use.describeTransactions(request.rights()).open(topic.cluster())));
   }
 
   record VolumeJson(String topic, long since, long until, long bucketMs, List<Long> counts) {}

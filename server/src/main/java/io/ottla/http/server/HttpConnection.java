@@ -225,6 +225,7 @@ final class HttpConnection implements ServerConnection {
   private static final class ProducingPath {
     private static final String METHOD = "POST ";
     private static final String PATH = "/events";
+    private static final String TRANSACTION = "/transaction";
 
     private ProducingPath() {}
 
@@ -248,7 +249,7 @@ final class HttpConnection implements ServerConnection {
         end++;
       }
       String decoded = PercentEncoding.decode(target.substring(path, end), false);
-      return decoded != null && decoded.startsWith(PATH);
+      return decoded != null && (decoded.startsWith(PATH) || decoded.startsWith(TRANSACTION));
     }
   }
 }

@@ -31,6 +31,7 @@ import io.ottla.http.route.ProducerRoutes;
 import io.ottla.http.route.SearchRoutes;
 import io.ottla.http.route.TokenRoutes;
 import io.ottla.http.route.TopicRoutes;
+import io.ottla.http.route.TransactionRoutes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -75,6 +76,7 @@ final class Routes {
     routes.addAll(new EventRoutes(use).routes());
     routes.addAll(new SearchRoutes(use).routes());
     routes.addAll(new OffsetRoutes(use).routes());
+    routes.addAll(new TransactionRoutes(use).routes());
     routes.addAll(new ConsumerRoutes(use).routes());
     routes.addAll(new GroupRoutes(use).routes());
     routes.addAll(new QueueRoutes(use).routes());

@@ -15,8 +15,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FindCoordinatorResponse;
 
 /**
- * Answers which broker coordinates a consumer group: the leader of the group's data group.
- * Stateless.
+ * Answers which broker coordinates a consumer group or a transactional id: the leader of its data
+ * group. Stateless.
  */
 final class FindCoordinator implements Handler<FindCoordinatorRequestData> {
   private static final byte GROUP = 0;
@@ -54,20 +54,14 @@ final class FindCoordinator implements Handler<FindCoordinatorRequestData> {
     return switch (call.body().keyType()) {
       case GROUP -> ofGroup(call, brokers, key);
       case TRANSACTION ->
-          none(key, noTransactions(call.version()), "transactions are not supported yet");
+          call.useCases().describeTransactions(call.rights()).shows(call.seat().cluster(), key)
+              ? leader(call.seat().cluster(), brokers, key)
+              : none(
+                  key,
+                  Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+                  "your rights do not include this transactional id");
       default -> none(key, Errors.INVALID_REQUEST, "there are no coordinators of this kind");
     };
-  }
-
-  /**
-   * Returns the error at which clients give up. At others, they would ask again until their time is
-   * over. librdkafka, which only knows the versions that are not batched, gives up at nothing else
-   * than a lack of rights.
-   */
-  private static Errors noTransactions(short version) {
-    return version >= BATCHED
-        ? Errors.UNSUPPORTED_VERSION
-        : Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
   }
 
   private static Coordinator ofGroup(
@@ -78,8 +72,12 @@ final class FindCoordinator implements Handler<FindCoordinatorRequestData> {
       return none(
           group, Errors.GROUP_AUTHORIZATION_FAILED, "your rights do not include this group");
     }
+    return leader(cluster, brokers, group);
+  }
+
+  private static Coordinator leader(ServingCluster cluster, Brokers brokers, String group) {
     return brokers
-        .leaderOf(GroupCoordinators.dataGroupOf(group, cluster.dataGroups().size()))
+        .leaderOf(GroupCoordinators.dataGroupOf(group, cluster.coordinators()))
         .map(
             broker ->
                 new Coordinator()

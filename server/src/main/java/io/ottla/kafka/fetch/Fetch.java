@@ -79,7 +79,7 @@ final class Fetch implements Handler<FetchRequestData> {
       for (FetchPartition partition : topic.partitions()) {
         wanted.add(
             new WantedBatches(
-                asked(topic, partition, version),
+                asked(topic, partition, version).atIsolation(request.isolationLevel()),
                 partition.fetchOffset(),
                 partition.partitionMaxBytes()));
       }

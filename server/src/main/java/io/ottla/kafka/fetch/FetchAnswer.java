@@ -71,7 +71,7 @@ final class FetchAnswer {
           fail(data, Errors.UNSUPPORTED_COMPRESSION_TYPE);
       case FetchedPartition.Batches batches -> {
         data.setHighWatermark(batches.endOffset())
-            .setLastStableOffset(batches.endOffset())
+            .setLastStableOffset(batches.stableOffset())
             .setLogStartOffset(batches.startOffset())
             .setAbortedTransactions(
                 call.body().isolationLevel() == READ_COMMITTED ? List.of() : null);

@@ -48,9 +48,10 @@ final class ListOffsets implements Handler<ListOffsetsRequestData> {
       Call<ListOffsetsRequestData> call, String topic, ListOffsetsPartition partition) {
     AskedPartition asked =
         AskedPartition.of(
-            topic,
-            partition.partitionIndex(),
-            PartitionErrors.epoch(partition.currentLeaderEpoch()));
+                topic,
+                partition.partitionIndex(),
+                PartitionErrors.epoch(partition.currentLeaderEpoch()))
+            .atIsolation(call.body().isolationLevel());
     FoundOffset found =
         call.useCases()
             .findOffsets(call.rights())

@@ -16,6 +16,7 @@ public final class GroupApis {
         Api.of(ApiKeys.HEARTBEAT, 0, 4, Api.SMALL, new Heartbeat()),
         Api.of(ApiKeys.LEAVE_GROUP, 0, 5, Api.SMALL, new LeaveGroup()),
         Api.of(ApiKeys.OFFSET_COMMIT, 2, 10, Api.MEDIUM, new OffsetCommit()),
+        Api.of(ApiKeys.TXN_OFFSET_COMMIT, 0, 5, Api.SMALL, new TxnOffsetCommit()),
         Api.ofRead(ApiKeys.OFFSET_FETCH, 1, 10, new OffsetFetch()),
         Api.ofRead(ApiKeys.DESCRIBE_GROUPS, 0, 6, new DescribeGroups()),
         Api.ofRead(ApiKeys.LIST_GROUPS, 0, 5, new ListGroups()),

@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
@@ -79,15 +80,44 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
         new TopicNames(call.seat().cluster(), call.version() >= OffsetCommit.TOPIC_IDS);
     GroupOffsets offsets = call.useCases().groupOffsets(call.rights());
     Predicate<String> isShown = topic -> offsets.shows(names.cluster(), group.groupId(), topic);
+    Optional<Set<CommittedPartition>> unstable =
+        call.body().requireStable()
+            ? offsets.unstable(names.cluster(), group.groupId())
+            : Optional.of(Set.of());
+    if (unstable.isEmpty()) {
+      return answer.setErrorCode(Errors.NOT_COORDINATOR.code());
+    }
     return switch (offsets.fetch(names.cluster(), group.groupId())) {
       case Answer.Refused<SortedMap<CommittedPartition, CommittedOffset>>(Refusal refusal) ->
           answer.setErrorCode(GroupErrors.of(refusal.code()).code());
       case Answer.Ok<SortedMap<CommittedPartition, CommittedOffset>>(var known) ->
           answer.setTopics(
-              group.topics() == null
-                  ? all(known, names)
-                  : some(group.topics(), known, names, isShown));
+              marked(
+                  group.topics() == null
+                      ? all(known, names)
+                      : some(group.topics(), known, names, isShown),
+                  unstable.get(),
+                  names));
     };
+  }
+
+  /** Has the client ask again for partitions whose commits an open transaction may still change. */
+  private static List<OffsetFetchResponseTopics> marked(
+      List<OffsetFetchResponseTopics> topics, Set<CommittedPartition> unstable, TopicNames names) {
+    for (OffsetFetchResponseTopics topic :
+        unstable.isEmpty() ? List.<OffsetFetchResponseTopics>of() : topics) {
+      String name = names.name(topic.name(), topic.topicId());
+      topic.partitions().stream()
+          .filter(
+              one ->
+                  one.errorCode() == Errors.NONE.code()
+                      && unstable.contains(new CommittedPartition(name, one.partitionIndex())))
+          .forEach(
+              one ->
+                  one.setCommittedOffset(NO_OFFSET)
+                      .setErrorCode(Errors.UNSTABLE_OFFSET_COMMIT.code()));
+    }
+    return topics;
   }
 
   private static List<OffsetFetchResponseTopics> all(

@@ -3,10 +3,16 @@ package io.ottla.kafka.produce;
 import io.ottla.broker.answer.Answer;
 import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
+import io.ottla.broker.sequence.ProducerClaim.ProducerKey;
+import io.ottla.broker.store.Outcome.Ruled;
+import io.ottla.broker.transact.KafkaTransactions;
+import io.ottla.broker.transaction.TransactionStep.Enter;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.ErrorCodes;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.kafka.transaction.TransactionErrors;
+import java.util.Optional;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -14,17 +20,19 @@ import org.apache.kafka.common.requests.InitProducerIdResponse;
 
 /**
  * Gives a producer the id under which it numbers its batches. Each call gives a new id with epoch
- * 0, whatever id the producer had, as Kafka does. There are no transactions yet, so a producer that
- * wants them is refused for good.
+ * 0, whatever id the producer had, as Kafka does. With a transactional id, the producer gets the
+ * next epoch of that.
  */
 final class InitProducerId implements Handler<InitProducerIdRequestData> {
+  /** The first version that knows {@code PRODUCER_FENCED}. */
+  private static final short FENCED = 4;
+
   @Override
   public Response handle(Call<InitProducerIdRequestData> call) {
     InitProducerIdResponseData answer =
         new InitProducerIdResponseData().setProducerEpoch((short) -1);
     if (call.body().transactionalId() != null) {
-      return new Response.Ready(
-          new InitProducerIdResponse(answer.setErrorCode(Errors.UNSUPPORTED_VERSION.code())));
+      return new Response.Ready(new InitProducerIdResponse(enter(call, answer)));
     }
 
     String cluster = call.seat().cluster().name();
@@ -35,6 +43,34 @@ final class InitProducerId implements Handler<InitProducerIdRequestData> {
               case Answer.Refused<Long>(Refusal refusal) ->
                   answer.setErrorCode(errorOf(refusal.code()).code());
             }));
+  }
+
+  private static InitProducerIdResponseData enter(
+      Call<InitProducerIdRequestData> call, InitProducerIdResponseData answer) {
+    var asked = call.body();
+    if (asked.transactionTimeoutMs() <= 0
+        || asked.transactionTimeoutMs() > KafkaTransactions.LONGEST_TIMEOUT_MS) {
+      return answer.setErrorCode(Errors.INVALID_TRANSACTION_TIMEOUT.code());
+    }
+    var enter =
+        new Enter(
+            Optional.of(new ProducerKey(asked.producerId(), asked.producerEpoch()))
+                .filter(had -> had.producerId() >= 0),
+            asked.transactionTimeoutMs());
+    Answer<Ruled> entered =
+        TransactionErrors.atCoordinator(
+            call.seat(),
+            asked.transactionalId(),
+            () ->
+                call.useCases()
+                    .kafkaTransactions(call.rights())
+                    .enter(call.seat().cluster(), asked.transactionalId(), enter));
+    Errors error = TransactionErrors.ofStep(entered, call.version() >= FENCED);
+    if (error == Errors.NONE && entered instanceof Answer.Ok<Ruled>(Ruled ruled)) {
+      ProducerKey given = ruled.id().orElseThrow().producer();
+      answer.setProducerId(given.producerId()).setProducerEpoch(given.epoch());
+    }
+    return answer.setErrorCode(error.code());
   }
 
   private static Errors errorOf(RefusalCode code) {

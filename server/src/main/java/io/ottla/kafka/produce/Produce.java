@@ -109,9 +109,6 @@ final class Produce implements Handler<ProduceRequestData> {
 
   /** Returns the reason why no batch of the request can be taken; null if there is none. */
   private static @Nullable Errors refusalOfAll(ProduceRequestData request) {
-    if (request.acks() < -1 || request.acks() > 1) {
-      return Errors.INVALID_REQUIRED_ACKS;
-    }
-    return request.transactionalId() == null ? null : Errors.INVALID_TXN_STATE;
+    return request.acks() < -1 || request.acks() > 1 ? Errors.INVALID_REQUIRED_ACKS : null;
   }
 }

@@ -2,6 +2,7 @@ package io.ottla.kafka.produce;
 
 import io.ottla.broker.produce.AppendBatches.Batch;
 import io.ottla.broker.serve.BrokerEndpoint;
+import io.ottla.broker.store.LedReplica;
 import io.ottla.broker.store.Outcome;
 import io.ottla.broker.store.Outcome.Appended;
 import io.ottla.broker.store.Outcome.Known;
@@ -135,7 +136,7 @@ final class ProduceAnswer {
             response.setBaseOffset(baseOffset).setLogAppendTimeMs(timeMs);
         case Repeated(long baseOffset) ->
             response.setBaseOffset(baseOffset).setLogAppendTimeMs(appendTimeMs(batch, baseOffset));
-        case Known _, Outcome.ByIds _, Outcome.Worked _, Outcome.Done _ ->
+        case Known _, Outcome.ByIds _, Outcome.Worked _, Outcome.Ruled _, Outcome.Done _ ->
             throw new IllegalStateException("not the answer to a batch: " + outcomes.get(i));
         case NotAppended(Reason reason, String detail) ->
             fail(response, errorOf(reason, batch.topic(), awaited.get(i)), detail);
@@ -181,7 +182,8 @@ final class ProduceAnswer {
 
   /** Returns the time that a repeated batch got when it was appended, if it can still be read. */
   private long appendTimeMs(Batch batch, long baseOffset) {
-    Optional<PartitionReader> reader = seat.cluster().dataGroup(group(batch)).anyReader();
+    Optional<PartitionReader> reader =
+        seat.cluster().dataGroup(group(batch)).ledHere().map(LedReplica::uncommittedReader);
     if (!batch.topic().config().stamped() || reader.isEmpty()) {
       return RecordBatch.OWN_TIMES;
     }

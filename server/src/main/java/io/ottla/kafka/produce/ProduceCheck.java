@@ -5,15 +5,21 @@ import io.ottla.broker.answer.Refusal;
 import io.ottla.broker.answer.RefusalCode;
 import io.ottla.broker.produce.AppendBatches;
 import io.ottla.broker.produce.AppendBatches.Batch;
+import io.ottla.broker.sequence.ProducerClaim.ProducerKey;
+import io.ottla.broker.transact.KafkaTransactions.WriteLeave;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.ErrorCodes;
 import io.ottla.kafka.request.Seat;
+import io.ottla.kafka.transaction.TransactionErrors;
 import io.ottla.kafka.wire.Records;
 import io.ottla.log.batch.BatchVerdict;
 import io.ottla.log.batch.BatchVerdict.Fault;
+import io.ottla.log.batch.RecordBatch;
 import io.ottla.metadata.Topic;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -29,14 +35,22 @@ final class ProduceCheck {
   /** The first version whose clients may send zstd. */
   private static final short ZSTD = 7;
 
+  /** The first version whose batches may begin a transaction (KIP-890). */
+  private static final short BEGINS = 12;
+
+  private final Call<ProduceRequestData> call;
   private final Seat seat;
   private final AppendBatches append;
   private final short version;
+  private final Map<GroupWriter, Answer<WriteLeave>> leaves = new HashMap<>();
+
+  private record GroupWriter(int dataGroup, ProducerKey producer) {}
 
   /** The topic whose partitions are checked, or the reason why none of them can be written to. */
   private Answer<Topic> topic = Answer.refused(RefusalCode.TOPIC_NOT_FOUND, "no topic is named");
 
   ProduceCheck(Call<ProduceRequestData> call) {
+    this.call = call;
     this.seat = call.seat();
     this.append = call.useCases().appendBatches(call.rights());
     this.version = call.version();
@@ -93,11 +107,45 @@ final class ProduceCheck {
     ByteBuffer bytes = Records.of(partition);
     return switch (append.check(found, bytes, version >= ZSTD)) {
       case BatchVerdict.Sound sound when bytes != null ->
-          new Checked.Sound(new Batch(found, number, bytes, sound));
+          inTransaction(new Batch(found, number, bytes, sound), dataGroup);
       case BatchVerdict.Sound _ -> throw new IllegalStateException("no batch cannot be sound");
       case BatchVerdict.Refused(Fault fault, List<Integer> recordIndexes, String detail) ->
           new Checked.Refused(errorOf(fault), detail, recordIndexes, Optional.empty());
     };
+  }
+
+  /**
+   * Gives a batch the number of its transaction, if it has one. This may take a round at the
+   * transaction's home.
+   */
+  private Checked inTransaction(Batch batch, int dataGroup) {
+    String id = call.body().transactionalId();
+    RecordBatch header = batch.header();
+    if (header.isTransactional() != (id != null)) {
+      return new Checked.Refused(
+          Errors.INVALID_TXN_STATE,
+          "only the batches of a request with a transactional id are transactional, and all of"
+              + " them");
+    }
+    if (id == null) {
+      return new Checked.Sound(batch);
+    }
+    Answer<WriteLeave> leave =
+        leaves.computeIfAbsent(
+            new GroupWriter(
+                dataGroup, new ProducerKey(header.producerId(), header.producerEpoch())),
+            writer ->
+                call.useCases()
+                    .kafkaTransactions(call.rights())
+                    .write(seat.cluster(), id, writer.producer(), dataGroup, version >= BEGINS));
+    Errors error = TransactionErrors.ofWrite(leave, Errors.NOT_ENOUGH_REPLICAS);
+    return error == Errors.NONE && leave instanceof Answer.Ok<WriteLeave>(WriteLeave given)
+        ? new Checked.Sound(batch.inTransaction(given.number()))
+        : new Checked.Refused(
+            error,
+            error.message(),
+            List.of(),
+            Optional.of(dataGroup).filter(_ -> error == Errors.NOT_ENOUGH_REPLICAS));
   }
 
   private static Errors errorOf(Fault fault) {
@@ -106,7 +154,7 @@ final class ProduceCheck {
       case WRONG_CHECKSUM -> Errors.CORRUPT_MESSAGE;
       case TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
       case COMPRESSION_REFUSED -> Errors.UNSUPPORTED_COMPRESSION_TYPE;
-      case TRANSACTIONAL -> Errors.INVALID_TXN_STATE;
+
       case WRONG_TIME -> Errors.INVALID_TIMESTAMP;
     };
   }

@@ -10,6 +10,7 @@ import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.share.ShareGroups;
 import io.ottla.kafka.topic.TopicApis;
+import io.ottla.kafka.transaction.TransactionApis;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -53,6 +54,7 @@ public final class ApiTable {
                 ClusterApis.all(firstUse),
                 ProduceApis.all(),
                 FetchApis.all(),
+                TransactionApis.all(),
                 GroupApis.all(),
                 ShareGroups.apis(),
                 TopicApis.all(firstUse.createsTopics()))

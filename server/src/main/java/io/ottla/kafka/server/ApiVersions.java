@@ -19,7 +19,8 @@ import org.apache.kafka.common.requests.ApiVersionsResponse;
 /**
  * Tells clients which APIs there are, in which versions. Clients ask this first. Immutable.
  *
- * <p>Features are left out, so clients with transactions keep to the old protocol for them.
+ * <p>The only feature is {@code transaction.version} 2 (KIP-890), so that a late request cannot hit
+ * the next transaction.
  */
 final class ApiVersions implements Handler<ApiVersionsRequestData> {
   /** From version 5 on, clients name the cluster that they want (KIP-1242). */
@@ -36,6 +37,9 @@ final class ApiVersions implements Handler<ApiVersionsRequestData> {
    * compression (KAFKA-18659). Requests of these versions are refused all the same.
    */
   private static final short OLDEST_PRODUCE = 0;
+
+  private static final String TRANSACTIONS = "transaction.version";
+  private static final short TRANSACTION_VERSION = 2;
 
   private final Collection<Api<?>> apis;
 
@@ -57,8 +61,25 @@ final class ApiVersions implements Handler<ApiVersionsRequestData> {
     Stream.concat(Stream.of(own()), apis.stream().map(ApiVersions::versions))
         .sorted(Comparator.comparingInt(ApiVersion::apiKey))
         .forEach(versions::mustAdd);
-    return new Response.Ready(
-        new ApiVersionsResponse(new ApiVersionsResponseData().setApiKeys(versions)));
+    var answer = new ApiVersionsResponseData().setApiKeys(versions);
+    if (call.version() >= NAMES_SOFTWARE) {
+      answer.setFinalizedFeaturesEpoch(0);
+      answer
+          .supportedFeatures()
+          .add(
+              new ApiVersionsResponseData.SupportedFeatureKey()
+                  .setName(TRANSACTIONS)
+                  .setMinVersion(TRANSACTION_VERSION)
+                  .setMaxVersion(TRANSACTION_VERSION));
+      answer
+          .finalizedFeatures()
+          .add(
+              new ApiVersionsResponseData.FinalizedFeatureKey()
+                  .setName(TRANSACTIONS)
+                  .setMinVersionLevel(TRANSACTION_VERSION)
+                  .setMaxVersionLevel(TRANSACTION_VERSION));
+    }
+    return new Response.Ready(new ApiVersionsResponse(answer));
   }
 
   /**

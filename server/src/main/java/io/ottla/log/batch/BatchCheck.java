@@ -115,9 +115,7 @@ public final class BatchCheck {
         || (codec != 0 && !COMPRESSIONS[codec].isAvailable())) {
       return refused(Fault.COMPRESSION_REFUSED, "codec " + codec + " is not taken");
     }
-    if ((attributes & BatchFormat.TRANSACTIONAL_FLAG) != 0) {
-      return refused(Fault.TRANSACTIONAL, "transactions are not supported yet");
-    }
+
     if ((attributes & BatchFormat.APPEND_TIME_FLAG) != 0) {
       return refused(Fault.WRONG_TIME, "the batch has the time of its appending");
     }

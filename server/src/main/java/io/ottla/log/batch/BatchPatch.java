@@ -1,6 +1,7 @@
 package io.ottla.log.batch;
 
 import java.nio.ByteBuffer;
+import java.util.function.Predicate;
 
 /**
  * Sets the header fields that are known only when a batch is appended. Stateless; each thread has
@@ -56,5 +57,28 @@ public final class BatchPatch {
         (short) (copy.getShort(BatchFormat.ATTRIBUTES) | BatchFormat.APPEND_TIME_FLAG));
     copy.putLong(BatchFormat.BASE_TIMESTAMP, timeMs).putLong(BatchFormat.MAX_TIMESTAMP, timeMs);
     return copy.putInt(BatchFormat.CRC, RecordBatch.checksum(copy, 0, copy.limit()));
+  }
+
+  /**
+   * Returns whole batches, of which the chosen ones keep only their offsets, as after a compaction.
+   * Works in place unless the buffer is read-only.
+   */
+  public static ByteBuffer blanked(ByteBuffer batches, Predicate<RecordBatch> isChosen) {
+    ByteBuffer out =
+        batches.isReadOnly() ? ByteBuffer.allocate(batches.remaining()) : batches.slice();
+    int at = 0;
+    for (RecordBatch batch : RecordBatches.in(batches)) {
+      boolean isBlank = isChosen.test(batch);
+      int sizeBytes = isBlank ? BatchFormat.HEADER_BYTES : batch.sizeBytes();
+      out.put(at, batch.bytes(), 0, sizeBytes);
+      if (isBlank) {
+        out.putInt(at + BatchFormat.LENGTH, sizeBytes - BatchFormat.LENGTH_OVERHEAD);
+        out.putShort(at + BatchFormat.ATTRIBUTES, (short) 0)
+            .putInt(at + BatchFormat.RECORD_COUNT, 0);
+        out.putInt(at + BatchFormat.CRC, RecordBatch.checksum(out, at, at + sizeBytes));
+      }
+      at += sizeBytes;
+    }
+    return out.slice(0, at);
   }
 }

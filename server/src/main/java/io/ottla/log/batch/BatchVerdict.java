@@ -31,8 +31,6 @@ public sealed interface BatchVerdict {
     TOO_LARGE,
     /** The rules do not allow the codec, or it is unknown or cannot be loaded. */
     COMPRESSION_REFUSED,
-    /** The batch is part of a transaction. */
-    TRANSACTIONAL,
     /** The batch has the time of its appending, or a record has an impossible time. */
     WRONG_TIME,
     /** A record has no key, and the rules require one. */

@@ -22,7 +22,6 @@ import java.time.Duration;
  *     limits the replay at a start
  * @param checkpointEvery the time after which a checkpoint is taken if anything was applied; limits
  *     the replay of quiet groups
- * @param purgeGapEntries the least number of entries that a purge of the journal removes
  * @param keepForLaggingBytes the journal size up to which the others keep entries for a follower
  *     that lags; above it, that follower is rebuilt
  * @param keepForLaggingEntries the same limit as a number of entries, or fewer if the heap is small
@@ -42,7 +41,6 @@ public record ReplicationSettings(
     long journalPreallocateBytes,
     long checkpointEveryBytes,
     Duration checkpointEvery,
-    int purgeGapEntries,
     long keepForLaggingBytes,
     int keepForLaggingEntries,
     Duration stalledAfter,
@@ -65,7 +63,6 @@ public record ReplicationSettings(
         MIB / 2,
         64 * MIB,
         Duration.ofSeconds(30),
-        256,
         512 * MIB,
         100_000,
         Duration.ofSeconds(10),
@@ -85,7 +82,6 @@ public record ReplicationSettings(
         4 * 1024,
         32 * 1024,
         Duration.ofMillis(500),
-        1,
         128 * 1024,
         10_000,
         Duration.ofSeconds(10),

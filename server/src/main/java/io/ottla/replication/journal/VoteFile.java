@@ -107,9 +107,14 @@ public final class VoteFile {
         note.term(),
         safe);
     disk.createDirectories(journal);
-    disk.writeDurably(
-        journal.resolve(NAME), ("term=" + safe + "\nvotedFor=\n").getBytes(StandardCharsets.UTF_8));
+    writeUnvoted(disk, journal, safe);
     disk.forceDirectory(journal.getParent());
+  }
+
+  /** Writes the file of a replica that has not voted in this term. */
+  public static void writeUnvoted(Disk disk, Path journal, long term) throws IOException {
+    disk.writeDurably(
+        journal.resolve(NAME), ("term=" + term + "\nvotedFor=\n").getBytes(StandardCharsets.UTF_8));
   }
 
   /**

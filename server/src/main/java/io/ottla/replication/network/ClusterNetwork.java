@@ -16,10 +16,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
@@ -38,8 +38,8 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterNetwork {
   private final UUID clusterId;
   private final Activity activity;
-  private final Map<Integer, GroupSpec> specs = new TreeMap<>();
-  private final Map<Integer, LedGroup> groups = new TreeMap<>();
+  private final Map<Integer, GroupSpec> specs = new ConcurrentSkipListMap<>();
+  private final Map<Integer, LedGroup> groups = new ConcurrentHashMap<>();
   private final ConcurrentMap<RaftPeerId, LinkRpc> rpcs = new ConcurrentHashMap<>();
   private final ConcurrentMap<RaftPeerId, TransportEnd> distant = new ConcurrentHashMap<>();
   private final ConcurrentMap<Integer, BrokerLink> brokers = new ConcurrentHashMap<>();
@@ -61,12 +61,15 @@ public final class ClusterNetwork {
   public ClusterNetwork(UUID clusterId, List<GroupSpec> specs, Activity activity) {
     this.activity = activity;
     this.clusterId = clusterId;
-    for (GroupSpec spec : specs) {
-      if (this.specs.put(spec.number(), spec) != null) {
-        throw new IllegalArgumentException("two groups have the number " + spec.number());
-      }
-      groups.put(spec.number(), new LedGroup(spec.number(), activity));
+    specs.forEach(this::add);
+  }
+
+  /** Adds a group. None of its members may have started yet. */
+  public void add(GroupSpec spec) {
+    if (groups.putIfAbsent(spec.number(), new LedGroup(spec.number(), activity)) != null) {
+      throw new IllegalArgumentException("two groups have the number " + spec.number());
     }
+    specs.put(spec.number(), spec);
   }
 
   /** Notes entries, elections, and replicas that come or go. The brokers sleep while it is idle. */

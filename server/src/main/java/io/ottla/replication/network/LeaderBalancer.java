@@ -98,10 +98,19 @@ public final class LeaderBalancer {
     return network
         .broker(wanted)
         .filter(broker -> !broker.isStopping())
-        .map(broker -> broker.status(spec.number()))
-        .filter(ReplicaStatus::running)
-        .filter(preferred -> preferred.stalled().isEmpty() && preferred.upToDate())
-        .filter(preferred -> leader.commitIndex() - preferred.commitIndex() <= CLOSE_ENTRIES)
+        .filter(broker -> follows(broker.status(spec.number()), leader))
         .isPresent();
+  }
+
+  /**
+   * A report from another machine outlives its broker for a second. One of the leader's term is
+   * younger than the election that replaced it.
+   */
+  static boolean follows(ReplicaStatus preferred, ReplicaStatus leader) {
+    return preferred.running()
+        && preferred.term() == leader.term()
+        && preferred.stalled().isEmpty()
+        && preferred.upToDate()
+        && leader.commitIndex() - preferred.commitIndex() <= CLOSE_ENTRIES;
   }
 }

@@ -45,7 +45,8 @@ public final class RaftSettings {
         properties, RaftServerConfigKeys.Log.CorruptionPolicy.WARN_AND_RETURN);
     // Otherwise, one dead follower stops purging for ever. We decide what followers still need.
     RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(properties, true);
-    RaftServerConfigKeys.Log.setPurgeGap(properties, settings.purgeGapEntries());
+    // Checkpoints say when to purge. A gap in entries could keep a gigabyte of large ones.
+    RaftServerConfigKeys.Log.setPurgeGap(properties, 1);
     RaftServerConfigKeys.Log.setPurgePreservationLogNum(properties, 0);
     // Checkpoints have their own trigger: Ratis' trigger only counts entries, and never fires when
     // quiet.

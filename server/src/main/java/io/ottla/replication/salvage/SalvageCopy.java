@@ -12,7 +12,6 @@ import io.ottla.replication.group.ReplicatedState.PinnedFile;
 import io.ottla.replication.journal.VoteFile;
 import io.ottla.replication.rebuild.ReplicaRebuild;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,9 +64,7 @@ final class SalvageCopy {
     disk.createDirectories(side.journal());
     disk.createDirectories(side.raftGroup().resolve("sm"));
     chosen.prefix().write(side.journal());
-    disk.writeDurably(
-        side.journal().resolve(VoteFile.NAME),
-        ("term=" + term + "\nvotedFor=\n").getBytes(StandardCharsets.UTF_8));
+    VoteFile.writeUnvoted(disk, side.journal(), term);
     addAbove(side.journal(), directories);
     arriving.add(relative(side.raftGroup()));
     if (chosen.checkpoint().isPresent()) {

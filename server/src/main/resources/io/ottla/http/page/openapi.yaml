@@ -41,6 +41,7 @@ tags:
   - name: Offsets
     description: A group continues after a restart or a change of owner at its committed offsets.
   - name: Groups
+  - name: Transactions
   - name: Queues
     description: A queue gives each event of its topics to one of many workers, until one accepts it. Kafka's clients know it as a share group.
   - name: Webhooks
@@ -138,8 +139,10 @@ paths:
     patch:
       operationId: changeCluster
       tags: [Clusters]
-      summary: Change the ports for Kafka's clients
-      description: The answer comes when the new ports are open. Connections to the former ones are closed.
+      summary: Add brokers, or change the ports for Kafka's clients
+      description: |
+        A request makes one of the two changes. The answer comes when the new brokers work, or the new ports are open. Connections to former
+        ports are closed. After a `503`, send the request again.
       requestBody:
         required: true
         content:
@@ -162,6 +165,12 @@ paths:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [port_in_use]
+        '422':
+          description: '`not_enough_nodes`: the nodes are too few, lack memory, need an upgrade, or have brokers that are away or moving'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [not_enough_nodes]
         '500': {$ref: '#/components/responses/Failed'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Refused'}
@@ -1715,6 +1724,120 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Refused'}
 
+  /transaction:
+    post:
+      operationId: transact
+      tags: [Transactions]
+      summary: Publish events and finish their input, all or nothing
+      description: |
+        Publishes events to any topics of one cluster. It also commits what a consumer has read, or accepts what a worker has taken.
+        After a lost answer, send the same request again. A cursor, a lease or a sequence keeps it from being carried out twice.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/NewTransaction'}
+            example: {events: [{topic: liked, key: ann, value: {post: 7}}, {topic: liked, key: bob, value: {post: 7}}]}
+      responses:
+        '201':
+          description: Everything is on the disks of a majority, and in its partitions
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/CommittedTransaction'}
+        '202':
+          description: Everything is on the disks of a majority. Some events follow when their partition has a leader.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/CommittedTransaction'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404':
+          description: '`cluster_not_found`, `consumer_not_found`, `queue_not_found`, `topic_not_found`, `unknown_producer`'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [cluster_not_found, consumer_not_found, queue_not_found, topic_not_found, unknown_producer]
+        '409':
+          description: |
+            - `already_committed`: the input is finished, perhaps by an earlier attempt. Go on.
+            - `lease_lost`: the queue has taken events back. Take the next ones.
+            - `not_assigned`, `group_protocol`: as for `POST /offset`.
+            - `producer_expired`, `sequence_reused`, `sequence_too_old`: as for `POST /events`.
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [already_committed, group_protocol, lease_lost, not_assigned, producer_expired, sequence_reused, sequence_too_old]
+        '413':
+          description: '`batch_too_large`, `body_too_large`, `record_too_large`'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [batch_too_large, body_too_large, record_too_large]
+        '422':
+          description: '`key_required`, `offset_beyond_end`, `partition_out_of_range`'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [key_required, offset_beyond_end, partition_out_of_range]
+        '429':
+          description: '`rate_limited`, `too_many_delayed`, `too_many_groups`, `too_many_producers`'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [rate_limited, too_many_delayed, too_many_groups, too_many_producers]
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '507': {$ref: '#/components/responses/DiskFull'}
+        default: {$ref: '#/components/responses/Refused'}
+    get:
+      operationId: listTransactions
+      tags: [Transactions]
+      summary: List the open transactions of Kafka's clients
+      parameters:
+        - $ref: '#/components/parameters/Cluster'
+      responses:
+        '200':
+          description: The open transactions of each cluster, the oldest first. Data groups without a leader are left out.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/OpenTransactions'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/ClusterNotFound'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /transaction/{id}:
+    parameters:
+      - name: id
+        in: path
+        required: true
+        description: The `transactional.id`
+        schema: {type: string}
+        example: billing-1
+      - $ref: '#/components/parameters/Cluster'
+    delete:
+      operationId: abortTransaction
+      tags: [Transactions]
+      summary: Abort an open transaction, and fence its producer
+      responses:
+        '204': {description: The transaction is aborted}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404':
+          description: '`cluster_not_found`, `transaction_not_found`'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [cluster_not_found, transaction_not_found]
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+
   /queue:
     post:
       operationId: createQueue
@@ -3073,6 +3196,11 @@ components:
       type: object
       additionalProperties: false
       properties:
+        num_brokers:
+          description: A multiple of the present number. Each cell splits, so that the cluster can use more nodes. This cannot be undone.
+          type: integer
+          minimum: 1
+          maximum: 99
         kafka_port: {$ref: '#/components/schemas/KafkaPort'}
 
     KafkaPort:
@@ -3456,6 +3584,11 @@ components:
         replicas: {description: The ids of the brokers that have a replica, type: array, items: {type: integer}}
         start_offset: {description: The offset of the oldest event, type: integer, format: int64}
         end_offset: {description: The offset that the next event gets, type: integer, format: int64}
+        stable_offset: {description: 'Where readers wait for an open transaction. Only `GET /topic/{name}` says it.', type: integer}
+        waits_for:
+          description: That transaction
+          type: object
+          properties: {transactional_id: {type: string}, since: {type: string, format: date-time}}
         replica_details:
           description: Only in the description of a topic
           type: array
@@ -3946,6 +4079,72 @@ components:
         lag_ms: {description: 'The largest of all partitions; `null` if one is not known', type: [integer, 'null'], format: int64}
         offsets_topic: {description: The internal topic that has the group's commits, type: string}
         offsets_partition: {type: integer}
+
+    NewTransaction:
+      type: object
+      additionalProperties: false
+      properties:
+        events: {type: array, items: {$ref: '#/components/schemas/TransactionEvent'}}
+        consumer_id: {description: A consumer that was created with `auto_commit=false`, type: integer, format: int64, minimum: 1}
+        cursor: {description: Commits up to this answer of the consumer, type: string}
+        offsets: {$ref: '#/components/schemas/Commit/properties/offsets'}
+        queue: {description: 'Instead of a consumer: the queue of `accept`', type: string}
+        accept: {$ref: '#/components/schemas/Leases'}
+        producer_id: {description: The id of a registered producer. It needs a `sequence`., type: integer, format: int64, minimum: 1}
+        sequence: {description: A repeated request has the same number, type: integer, format: int64, minimum: 0}
+        cluster: {description: 'By default that of the consumer, the queue or the first topic', type: string}
+        timeout_ms: {description: The time after which the answer is 202, type: integer, minimum: 1, maximum: 60000, default: 10000}
+
+    TransactionEvent:
+      type: object
+      additionalProperties: false
+      required: [topic]
+      properties:
+        topic: {$ref: '#/components/schemas/TopicName'}
+        key: {description: Events of one key are in one partition, in their order, type: string}
+        key_base64: {description: 'Instead of `key`: any bytes', type: string, contentEncoding: base64}
+        value: {description: 'Any JSON, stored as it was written'}
+        value_text: {description: 'Instead of `value`: text that is not JSON', type: string}
+        value_base64: {description: 'Instead of `value`: any bytes', type: string, contentEncoding: base64}
+        headers: {type: object, additionalProperties: {type: string}}
+        header_list:
+          description: 'Instead of `headers`: for repeated names and other bytes'
+          type: array
+          items: {$ref: '#/components/schemas/Header'}
+        timestamp: {description: 'Milliseconds since 1970, by default the time of the request', type: integer, format: int64, minimum: 0}
+        delay_ms: {description: The time for which queues hold the event back, type: integer, format: int64, minimum: 0, maximum: 2592000000}
+        partition: {description: By default the key decides, type: integer, minimum: 0, maximum: 1000000}
+
+    CommittedTransaction:
+      type: object
+      required: [committed, count]
+      properties:
+        committed: {type: boolean}
+        count: {description: The number of events, type: integer}
+        repeated: {description: Present if an earlier request with this sequence has committed it, type: boolean}
+        group: {type: string}
+        offsets: {description: What this request has committed, type: array, items: {$ref: '#/components/schemas/PartitionOffset'}}
+
+    OpenTransactions:
+      type: object
+      required: [transactions]
+      properties:
+        transactions:
+          type: array
+          items:
+            type: object
+            required: [transactional_id, cluster, since, timeout_ms, partitions]
+            properties:
+              transactional_id: {type: string}
+              cluster: {type: string}
+              since: {type: string, format: date-time}
+              timeout_ms: {type: integer}
+              partitions:
+                description: Where readers wait for it
+                type: array
+                items:
+                  type: object
+                  properties: {topic: {type: string}, partition: {type: integer}, first_offset: {type: integer, format: int64}}
 
     NewQueue:
       type: object

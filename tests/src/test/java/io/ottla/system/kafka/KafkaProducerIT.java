@@ -18,14 +18,12 @@ import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.InvalidRecordException;
-import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -144,17 +142,6 @@ class KafkaProducerIT {
       }
     } finally {
       producers.forEach(KafkaProducer::close);
-    }
-  }
-
-  @Test
-  @Timeout(20)
-  void transactionsAreRefusedAtOnce() {
-    try (KafkaProducer<byte[], byte[]> producer =
-        Clients.producer(server, Map.of(ProducerConfig.TRANSACTIONAL_ID_CONFIG, "t"))) {
-      assertThatThrownBy(producer::initTransactions)
-          .isInstanceOf(KafkaException.class)
-          .hasMessageContaining("transactions are not supported yet");
     }
   }
 

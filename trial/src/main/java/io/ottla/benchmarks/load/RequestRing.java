@@ -4,6 +4,7 @@ import io.ottla.testkit.UserInfo;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 
 /**
  * Finished HTTP requests that are sent again and again, so that making them costs nothing while the
@@ -26,14 +27,22 @@ public final class RequestRing {
   }
 
   public static RequestRing of(URI server, String topic, int eventsPerRequest, EventSource events) {
-    byte[] first = request(server, body(topic, eventsPerRequest, events));
+    byte[] first = request(server, "/events", body(topic, eventsPerRequest, events));
     int count = Math.clamp(RING_BYTES / first.length, 16, MAX_REQUESTS);
     ByteBuffer[] requests = new ByteBuffer[count];
     requests[0] = direct(first);
     for (int i = 1; i < count; i++) {
-      requests[i] = direct(request(server, body(topic, eventsPerRequest, events)));
+      requests[i] = direct(request(server, "/events", body(topic, eventsPerRequest, events)));
     }
     return new RequestRing(requests);
+  }
+
+  /** Returns the requests that post these bodies to a path. */
+  public static RequestRing of(URI server, String path, List<String> bodies) {
+    return new RequestRing(
+        bodies.stream()
+            .map(body -> direct(request(server, path, body)))
+            .toArray(ByteBuffer[]::new));
   }
 
   private static String body(String topic, int eventsPerRequest, EventSource events) {
@@ -51,10 +60,12 @@ public final class RequestRing {
     return json.append("]}").toString();
   }
 
-  private static byte[] request(URI server, String body) {
+  private static byte[] request(URI server, String path, String body) {
     int bodyBytes = body.getBytes(StandardCharsets.UTF_8).length;
     String head =
-        "POST /events HTTP/1.1\r\n"
+        "POST "
+            + path
+            + " HTTP/1.1\r\n"
             + UserInfo.headerLines(server)
             + "Content-Type: application/json\r\nContent-Length: "
             + bodyBytes

@@ -200,7 +200,8 @@ public final class NodesBench implements Callable<Integer> {
     int last = nodes.all().size();
     Duration time = Duration.ofSeconds(5);
     load.during(time);
-    List<TimedAck> before = load.during(time);
+    List<List<TimedAck>> before =
+        List.of(load.during(time), load.during(time), load.during(time), load.during(time));
     List<String> brokers =
         api.get("/node")
             .expect(200)
@@ -215,14 +216,14 @@ public final class NodesBench implements Callable<Integer> {
     List<TimedAck> after = load.during(time);
     System.out.printf(
         "      node %d killed: it led %d of %d partitions; %d of them went on, after at most %.0f"
-            + " ms; the others' p99 was %.0f ms, and %.0f ms before%n",
+            + " ms; the others' p99 was %.0f ms, and %s ms in four periods before%n",
         last,
         leaders.stream().filter(brokers::contains).count(),
         leaders.size(),
         after.stream().filter(wasLed).map(TimedAck::partition).distinct().count(),
         millis(after, wasLed, 1),
         millis(after, wasLed.negate(), 0.99),
-        millis(before, wasLed.negate(), 0.99));
+        before.stream().map(acks -> Math.round(millis(acks, wasLed.negate(), 0.99))).toList());
   }
 
   private static double millis(List<TimedAck> acks, Predicate<TimedAck> which, double quantile) {

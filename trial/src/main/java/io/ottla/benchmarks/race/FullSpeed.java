@@ -33,6 +33,9 @@ final class FullSpeed implements RaceScenario {
   @Override
   public Map<String, Double> run(Track track, Entrant entrant)
       throws IOException, InterruptedException {
+    if (load.transacts() && entrant == Entrant.OTTLA_HTTP) {
+      return Map.of();
+    }
     String topic = track.topic(entrant, name, partitions);
     Double before = lastPerSecond.get(entrant);
     long records =

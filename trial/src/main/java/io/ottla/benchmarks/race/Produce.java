@@ -17,7 +17,16 @@ import org.jspecify.annotations.Nullable;
  * @param warmUpRecords the first records, whose times do not count, as the client is just starting
  */
 record Produce(
-    int recordBytes, @Nullable Path lines, int perSecond, int lingerMs, long warmUpRecords) {
+    int recordBytes,
+    @Nullable Path lines,
+    int perSecond,
+    int lingerMs,
+    long warmUpRecords,
+    boolean transacts) {
+  Produce(int recordBytes, @Nullable Path lines, int perSecond, int lingerMs, long warmUpRecords) {
+    this(recordBytes, lines, perSecond, lingerMs, warmUpRecords, false);
+  }
+
   private static final Pattern RESULT =
       Pattern.compile(
           "(?m)^([0-9]+)(?: steady state)? records sent, ([0-9.]+) records/sec \\(([0-9.]+)"
@@ -63,6 +72,9 @@ record Produce(
                 Long.toString(warmUpRecords),
                 "--reporting-interval",
                 "100"));
+    if (transacts) {
+      arguments.addAll(List.of("--transactional-id", topic, "--transaction-duration-ms", "100"));
+    }
     if (lines == null) {
       arguments.addAll(List.of("--record-size", Integer.toString(recordBytes)));
     } else {

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongUnaryOperator;
 import net.bytebuddy.asm.Advice;
@@ -296,6 +297,16 @@ final class Advices {
     @Advice.OnMethodEnter
     static void enter(@Advice.Argument(value = 2, readOnly = false) LongUnaryOperator ageMs) {
       ageMs = Mutations.older(ageMs);
+    }
+  }
+
+  static final class NoFence {
+    private NoFence() {}
+
+    @Advice.OnMethodEnter
+    static void enter(@Advice.FieldValue("fences") Map<?, ?> fences) {
+      fences.clear();
+      Mutations.fired();
     }
   }
 }

@@ -128,6 +128,14 @@ public final class BugAgent {
           put(in, "io.ottla.http.body.CountedInput", named("isPassed"), Advices.No.class);
       case CALL_REPEATED ->
           put(in, "io.ottla.peer.PeerClient", named("call"), Advices.Repeat.class);
+      case PROMISE_FORGOTTEN ->
+          put(in, "io.ottla.broker.transaction.Promises", named("keeps"), Advices.Yes.class);
+      case FENCE_IGNORED ->
+          put(
+              in,
+              "io.ottla.broker.transaction.OpenTransactions",
+              named("judge"),
+              Advices.NoFence.class);
       case GATE_REMOVED ->
           put(in, REPLICATION + "network.AppendGate", named("enter"), Advices.SkipAndSay.class);
       case ACKED_BEFORE_FORCED ->

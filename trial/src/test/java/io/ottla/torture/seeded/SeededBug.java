@@ -72,7 +72,17 @@ enum SeededBug {
       new Trial.OfDuty("io.ottla.broker.node.NodeLinksTest#aNodeThatWasReplacedIsNotHeardAnyMore")),
   /** A node forgets in a power cut that another one was replaced. */
   REPLACEMENT_NOT_FORCED(
-      new Trial.OfDuty("io.ottla.broker.identity.NodeFilesTest#aPowerCutBringsNoReplacedNodeBack"));
+      new Trial.OfDuty("io.ottla.broker.identity.NodeFilesTest#aPowerCutBringsNoReplacedNodeBack")),
+
+  /** A group forgets which promises it has kept. */
+  PROMISE_FORGOTTEN(
+      new Trial.OfDuty(
+          "io.ottla.broker.store.StoreTransactionsTest#readersGetExactlyWhatIsCommitted")),
+
+  /** A write passes after the end of its transaction. */
+  FENCE_IGNORED(
+      new Trial.OfDuty(
+          "io.ottla.broker.store.StoreTransactionsTest#readersGetExactlyWhatIsCommitted"));
 
   @SuppressWarnings("ImmutableEnumChecker") // all trials are records of texts
   private final Trial trial;

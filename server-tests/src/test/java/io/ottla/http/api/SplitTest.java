@@ -1,0 +1,144 @@
+package io.ottla.http.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+
+/** A cluster on three nodes gets more brokers, and its partitions keep all that they remember. */
+@Timeout(240)
+class SplitTest {
+  private static final int PARTITIONS = 6;
+
+  @TempDir private Path directory;
+  private ServedNodes nodes;
+
+  @BeforeEach
+  void threeNodes() throws Exception {
+    InstantSource wall = InstantSource.system();
+    nodes = ServedNodes.found(directory, wall, wall, wall);
+    nodes.createCluster("c1");
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    if (nodes != null) {
+      nodes.close();
+    }
+  }
+
+  @Test
+  void eventsIdsSequencesCommitsAndLeasesSurviveASplit() throws Exception {
+
+    send("POST", "/topic", "{'name':'t','partitions':6}");
+    send("POST", "/queue", "{'name':'q','topics':['t'],'lease_ms':600000}");
+    long producer = send("POST", "/producer", "{'name':'p'}").ok(201).get("producer_id").asLong();
+    publish(0, "{'id':'a','partition':#,'value':0}", "");
+    publish(1, "{'partition':#,'value':1}", "&sequence=0&producer_id=" + producer);
+    List<JsonNode> leases =
+        IntStream.range(0, PARTITIONS)
+            .mapToObj(
+                i ->
+                    send(
+                            "POST",
+                            "/queue/q/take",
+                            "{'id':'w" + i + "','max_events':2,'wait_ms':30000}")
+                        .ok(200)
+                        .get("lease"))
+            .toList();
+    for (String group : List.of("a", "b", "c", "d")) {
+      send("POST", "/offset", "{'group':'" + group + "','topic':'t','to':'latest'}").ok(200);
+    }
+    String file = "/topics/t-4/00000000000000000000.log";
+    Path before =
+        Files.createLink(
+            directory.resolve("before"), directory.resolve("node-2/c1/broker-2" + file));
+    var waiting =
+        CompletableFuture.supplyAsync(
+            () -> send("GET", "/events?topic=t&partition=4&offset=2&wait_ms=50000", null),
+            Thread::startVirtualThread);
+
+    send("PATCH", "/cluster/c1", "{'num_brokers':7}").problem(400, "invalid_request");
+    send("PATCH", "/cluster/c1", "{'num_brokers':99}").problem(422, "not_enough_nodes");
+    await()
+        .atMost(ServedNodes.PATIENCE)
+        .untilAsserted(
+            () ->
+                assertThat(send("PATCH", "/cluster/c1", "{'num_brokers':6}").ok(200).get("brokers"))
+                    .hasSize(6));
+
+    publish(0, "{'id':'a','partition':#,'value':0}", "");
+    publish(1, "{'partition':#,'value':1}", "&sequence=0&producer_id=" + producer);
+    publish(2, "{'id':'b','partition':#,'value':2}", "");
+    assertThat(waiting.join().ok(200).findValuesAsString("value")).containsExactly("2");
+    leases.forEach(
+        lease ->
+            assertThat(send("POST", "/queue/q/ack", "{'accept':" + lease + "}").ok(200).get("lost"))
+                .isEmpty());
+    await()
+        .atMost(ServedNodes.PATIENCE)
+        .until(() -> Files.notExists(directory.resolve("node-2/c1/broker-2" + file)));
+    assertThat(Files.isSameFile(before, directory.resolve("node-2/c1/broker-5" + file)))
+        .as("no byte was copied")
+        .isTrue();
+
+    assertIsWholeAfterAStart();
+  }
+
+  private void assertIsWholeAfterAStart() throws Exception {
+    nodes.stop(1);
+    nodes.start(1);
+    for (String group : List.of("a", "b", "c", "d")) {
+      assertThat(send("GET", "/offset?group=" + group, null).ok(200).findValuesAsString("lag"))
+          .containsOnly("1");
+    }
+    assertThat(send("GET", "/queue/q", null).ok(200).get("accepted").asInt())
+        .isEqualTo(2 * PARTITIONS);
+    assertThat(send("GET", "/search?topic=t", null).ok(200).findValuesAsString("value"))
+        .hasSize(3 * PARTITIONS);
+    assertThat(nodes.deployment(2).all().getFirst().places().here())
+        .hasSize(2)
+        .allMatch(broker -> broker.raft().orElseThrow().rebuildsBegun() == 0);
+  }
+
+  private void publish(int offset, String event, String query) {
+    String all =
+        IntStream.range(0, PARTITIONS)
+            .mapToObj(partition -> event.replace("#", "" + partition))
+            .collect(Collectors.joining(",", "[", "]"));
+    await()
+        .atMost(ServedNodes.PATIENCE)
+        .untilAsserted(
+            () ->
+                assertThat(
+                        send("POST", "/events?topic=t" + query, all)
+                            .json()
+                            .findValuesAsString("last"))
+                    .hasSize(PARTITIONS)
+                    .containsOnly("" + offset));
+  }
+
+  /** Asks again while a leader is being elected, as any client does. */
+  private Api.Answer send(String method, String path, String body) {
+    return await()
+        .atMost(ServedNodes.PATIENCE)
+        .pollDelay(Duration.ZERO)
+        .until(
+            () -> nodes.api(1).send(method, path, body == null ? null : body.replace('\'', '"')),
+            answer -> answer.status() != 503);
+  }
+}

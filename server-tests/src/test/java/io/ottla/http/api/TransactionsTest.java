@@ -1,0 +1,168 @@
+package io.ottla.http.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import tools.jackson.databind.JsonNode;
+
+/** {@code POST /transaction}, on a cluster of three data groups. */
+class TransactionsTest {
+  @RegisterExtension static final SharedDeployment served = new SharedDeployment();
+
+  private static final String EVENTS =
+      "'events':[{'topic':'#-a','partition':0,'value':{'n':1}},{'partition':1,'topic':'#-a','value':2},"
+          + "{'topic':'#-a','partition':2,'value':3},{'topic':'#-b','key':'k','value':4}]";
+
+  private final String name = "t" + UUID.randomUUID();
+
+  @BeforeAll
+  static void createCluster() {
+    served.api().post("/cluster", "{\"name\":\"c1\",\"num_brokers\":3}").ok(201);
+  }
+
+  @BeforeEach
+  void createTopics() {
+    post("/topic", "'name':'#','partitions':1").ok(201);
+    post("/topic", "'name':'#-a','partitions':3").ok(201);
+    post("/topic", "'name':'#-b','partitions':1,'cleanup_policy':'compact'").ok(201);
+    post("/events", "'topic':'#','events':[{'value':1},{'value':2}]").ok(201);
+  }
+
+  @Test
+  void aCursorIsCommittedByOneTransactionOnly() {
+    String request = poll(false) + "," + EVENTS;
+    var attempts =
+        IntStream.range(0, 8)
+            .mapToObj(
+                _ ->
+                    CompletableFuture.supplyAsync(
+                        () -> transact(request).status(), Thread::startVirtualThread))
+            .toList();
+    assertThat(attempts.stream().map(CompletableFuture::join))
+        .containsOnly(201, 409)
+        .containsOnlyOnce(201);
+    transact(request).problem(409, "already_committed");
+    assertThat(published()).containsExactlyInAnyOrder("{\"n\":1}", "2", "3", "4");
+    assertThat(get("/offset?group=#").findValuesAsString("committed")).containsExactly("2");
+  }
+
+  @Test
+  void aSequenceMakesARepetitionSafe() {
+    String producer =
+        "'producer_id':" + post("/producer", "'name':'p'").ok(201).get("producer_id") + ",";
+    for (String request :
+        List.of(
+            producer + "'sequence':0," + EVENTS,
+            producer + "'sequence':1," + poll(false) + "," + EVENTS)) {
+      assertThat(transact(request).ok(201).has("repeated")).isFalse();
+      assertThat(transact(request).ok(201).get("repeated").asBoolean()).isTrue();
+      assertThat(transact(request.replace("'k'", "'other'")).text()).contains("sequence_reused");
+    }
+    assertThat(published()).hasSize(8);
+  }
+
+  @Test
+  void aWorkerPublishesOnlyIfItsLeaseHoldsAllItsEvents() {
+    post("/queue", "'name':'#','topics':['#'],'from':'earliest'").ok(201);
+    JsonNode taken = post("/queue/#/take", "'max_events':2,'wait_ms':30000").ok(200);
+    post("/queue/#/ack", "'release':" + taken.at("/events/1/lease")).ok(200);
+    transact("'queue':'#','accept':" + taken.get("lease") + "," + EVENTS)
+        .problem(409, "lease_lost");
+    assertThat(published()).isEmpty();
+    String request = "'queue':'#','accept':" + taken.at("/events/0/lease") + "," + EVENTS;
+    transact(request).ok(201);
+    transact(request).problem(409, "already_committed");
+    assertThat(published()).hasSize(4);
+    assertThat(get("/queue/#").get("accepted").asInt()).isEqualTo(1);
+  }
+
+  @Test
+  void aRefusalLeavesNothingBehind() {
+    String cursor = poll(false) + ",";
+    Map.of(
+            cursor + EVENTS.replace("#-b", "none"),
+            "topic_not_found",
+            cursor + EVENTS.replace("#-b", "__consumer_offsets"),
+            "internal_topic",
+            cursor + EVENTS.replace("'key':'k',", ""),
+            "key_required",
+            cursor + EVENTS.replace("'partition':2", "'partition':3"),
+            "partition_out_of_range",
+            cursor + EVENTS.replace("'key'", "'id'"),
+            "have no ids",
+            cursor + EVENTS.replace("'topic':'#-b',", ""),
+            "events[3].topic",
+            cursor + "'accept':'x'",
+            "cannot stand beside",
+            "'events':[]",
+            "at least one",
+            "'consumer_id':1," + EVENTS,
+            "cursor",
+            "'queue':'#','accept':'?'",
+            "leases")
+        .forEach(
+            (request, said) ->
+                assertThat(transact(request).text()).contains(said, "\"appended\":false"));
+    assertThat(get("/offset?group=#").findValuesAsString("lag")).containsOnly("2");
+    assertThat(transact(poll(true) + "," + EVENTS).text()).contains("auto_commit=false");
+    assertThat(published()).isEmpty();
+  }
+
+  @Test
+  void largeTransactionsPassUpToTheSizeOfAnEntry() {
+    post("/topic", "'name':'#-c','partitions':3,'compression':'none'").ok(201);
+    String producer =
+        "'producer_id':"
+            + post("/producer", "'name':'p'").ok(201).get("producer_id")
+            + ",'sequence':";
+    for (int partition = 0; partition < 3; partition++) {
+      String event =
+          "{'topic':'#-c','partition':" + partition + ",'value':'" + "x".repeat(366_000) + "'}";
+      transact(producer + partition + ",'events':" + Collections.nCopies(11, event))
+          .problem(413, "batch_too_large");
+      transact(producer + partition + ",'events':" + Collections.nCopies(10, event)).ok(201);
+    }
+    assertThat(get("/topic/#-c").get("partitions"))
+        .allMatch(partition -> partition.get("end_offset").asInt() == 10);
+  }
+
+  private String poll(boolean autoCommit) {
+    JsonNode read =
+        get(
+            "/events?topic=#&from=earliest&auto_commit="
+                + autoCommit
+                + (autoCommit ? "" : "&group=#"));
+    return "'consumer_id':" + read.get("consumer_id") + ",'cursor':" + read.get("cursor");
+  }
+
+  private List<String> published() {
+    return Stream.of("a", "b")
+        .flatMap(topic -> get("/search?topic=#-" + topic).findValues("value").stream())
+        .map(JsonNode::toString)
+        .toList();
+  }
+
+  private JsonNode get(String path) {
+    return served.api().get(path.replace("#", name)).ok(200);
+  }
+
+  private Api.Answer transact(String fields) {
+    return post("/transaction", fields);
+  }
+
+  private Api.Answer post(String path, String fields) {
+    return served
+        .api()
+        .post(path.replace("#", name), "{" + fields.replace('\'', '"').replace("#", name) + "}");
+  }
+}

@@ -1,0 +1,208 @@
+package io.ottla.broker.transact;
+
+import io.ottla.broker.answer.Answer;
+import io.ottla.broker.answer.Refusal;
+import io.ottla.broker.answer.RefusalCode;
+import io.ottla.broker.coordinate.GroupRefusals;
+import io.ottla.broker.produce.AllocateProducerId;
+import io.ottla.broker.serve.DataGroup;
+import io.ottla.broker.serve.ServingCluster;
+import io.ottla.broker.store.DataCommand.OfTransaction;
+import io.ottla.broker.store.Outcome;
+import io.ottla.broker.store.Outcome.Ruled;
+import io.ottla.broker.store.StoreTransactions;
+import io.ottla.broker.transaction.Promises;
+import io.ottla.broker.transaction.Promises.PartNumber;
+import io.ottla.broker.transaction.TransactionChange;
+import io.ottla.broker.transaction.TransactionChange.ForgetIdle;
+import io.ottla.broker.transaction.TransactionChange.TakeStep;
+import io.ottla.broker.transaction.TransactionStep;
+import io.ottla.broker.transaction.TransactionStep.ForceAbort;
+import io.ottla.broker.transaction.TransactionVerdict;
+import io.ottla.broker.transaction.TransactionalId;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The duties of a data group's leader for the transactions that the group decides. Thread-safe;
+ * only the timer calls {@link #tick}.
+ */
+final class TransactionHome {
+  private static final Logger LOG = LoggerFactory.getLogger(TransactionHome.class);
+  private static final Duration IDLE = Duration.ofDays(7);
+  private static final Duration FORGET_EVERY = Duration.ofHours(1);
+
+  private final ServingCluster cluster;
+  private final DataGroup group;
+  private final AllocateProducerId producerIds;
+  private final TransactionCounts counts;
+  private final Map<Integer, PromiseKeeper> keepers = new ConcurrentHashMap<>();
+  private final Set<String> aborting = ConcurrentHashMap.newKeySet();
+
+  /**
+   * The time at which this leader first saw each open transaction. Time without a coordinator never
+   * counts, and neither does the wall clock.
+   */
+  private Map<Sighting, Long> seenNanos = Map.of();
+
+  private long forgotNanos = System.nanoTime();
+
+  private record Sighting(long term, String name, long number) {}
+
+  TransactionHome(
+      ServingCluster cluster,
+      DataGroup group,
+      AllocateProducerId producerIds,
+      TransactionCounts counts) {
+    this.cluster = cluster;
+    this.group = group;
+    this.producerIds = producerIds;
+    this.counts = counts;
+  }
+
+  DataGroup group() {
+    return group;
+  }
+
+  /** Returns the leader's state, or a refusal that names the node which has it. */
+  Answer<StoreTransactions> state() {
+    return group.ledHere().map(led -> Answer.ok(led.transactions())).orElseGet(this::noLeader);
+  }
+
+  private <T> Answer<T> noLeader() {
+    return Answer.refused(
+        GroupRefusals.ofOtherNode(
+            GroupRefusals.noLeader("the transaction's data group"), group, OptionalLong.empty()));
+  }
+
+  Optional<TransactionalId> find(String name) {
+    return group.ledHere().flatMap(led -> led.transactions().table().find(name));
+  }
+
+  /** Submits a promise or a step, at whichever node leads. */
+  Answer<Ruled> decide(TransactionChange change) {
+    return switch (group.submit(change)) {
+      case Ruled ruled -> Answer.ok(ruled);
+      case Outcome.NotAppended refused when refused.reason() == Outcome.Reason.OVERLOADED ->
+          Answer.refused(Refusal.of(RefusalCode.OVERLOADED, refused.detail()).retrySoon());
+      case Outcome.NotAppended _ -> noLeader();
+      default ->
+          Answer.refused(
+              Refusal.of(RefusalCode.NOT_COMMITTED, "the transaction may or may not be decided")
+                  .retrySoon()
+                  .perhapsAppended());
+    };
+  }
+
+  /** Takes a step, with a new producer id if it needs one. */
+  Answer<Ruled> step(String name, TransactionStep step) {
+    boolean wasOpen = find(name).filter(TransactionalId::hasOpen).isPresent();
+    Answer<Ruled> answer =
+        decide(new TakeStep(name, step, OptionalLong.empty()))
+            .then(
+                ruled ->
+                    ruled.verdict() != TransactionVerdict.NEEDS_ID
+                        ? Answer.ok(ruled)
+                        : producerIds
+                            .allocate(cluster.name())
+                            .then(id -> decide(new TakeStep(name, step, OptionalLong.of(id)))));
+    if (wasOpen
+        && answer instanceof Answer.Ok<Ruled>(Ruled ruled)
+        && ruled.verdict() == TransactionVerdict.DONE) {
+      counts.countEnd(step);
+    }
+    return answer;
+  }
+
+  /**
+   * Sends all that is owed now. Returns whether these groups have applied theirs by the deadline.
+   */
+  boolean keep(Collection<Integer> groups, long deadlineNanos) {
+    Promises promises = group.ledHere().map(led -> led.transactions().promises()).orElse(null);
+    if (promises == null) {
+      return false;
+    }
+    Map<Integer, PartNumber> owed = promises.newestOwed();
+    owed.forEach((other, number) -> keeper(other).send(number));
+    if (!promises.isPassingOn()) {
+      owed.keySet().retainAll(groups);
+    }
+    try {
+      for (Map.Entry<Integer, PartNumber> one : owed.entrySet()) {
+        if (!keeper(one.getKey()).await(one.getValue(), deadlineNanos)) {
+          return false;
+        }
+      }
+      return true;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
+
+  private PromiseKeeper keeper(int other) {
+    return keepers.computeIfAbsent(other, _ -> new PromiseKeeper(cluster, group, other));
+  }
+
+  /**
+   * Does what no request does, and never blocks. Returns whether something is still owed or open.
+   */
+  boolean tick(StoreTransactions state, long term) {
+    state
+        .promises()
+        .newestOwed()
+        .forEach(
+            (other, number) -> {
+              keeper(other).strikeKept(state.promises());
+              keeper(other).send(number);
+            });
+    long nowNanos = System.nanoTime();
+    Map<Sighting, Long> seen = new HashMap<>();
+    for (TransactionalId id : state.table().withOpen()) {
+      long sinceNanos =
+          seen.computeIfAbsent(
+              new Sighting(term, id.name(), id.number()),
+              one -> seenNanos.getOrDefault(one, nowNanos));
+      if (nowNanos - sinceNanos >= TimeUnit.MILLISECONDS.toNanos(id.timeoutMs())
+          && !aborting.contains(id.name())) {
+        Thread.startVirtualThread(() -> timeOut(id));
+      }
+    }
+    seenNanos = seen;
+    long beforeMs = cluster.clock().millis() - IDLE.toMillis();
+    if (nowNanos - forgotNanos > FORGET_EVERY.toNanos()
+        && cluster.clock().ageMs(beforeMs) >= IDLE.toMillis()) {
+      forgotNanos = nowNanos;
+      var _ = group.accumulator().submit(List.of(OfTransaction.of(new ForgetIdle(beforeMs))));
+    }
+    return !seen.isEmpty() || state.promises().owedBytes() > 0;
+  }
+
+  private void timeOut(TransactionalId id) {
+    aborting.add(id.name());
+    try {
+      LOG.info(
+          "transaction times out: cluster={} id={} timeoutMs={}",
+          cluster.name(),
+          id.name(),
+          id.timeoutMs());
+      var _ =
+          step(
+              id.name(),
+              new ForceAbort(id.number(), true)); // if this fails, the next tick tries again
+      keep(List.of(), System.nanoTime());
+    } finally {
+      aborting.remove(id.name());
+    }
+  }
+}

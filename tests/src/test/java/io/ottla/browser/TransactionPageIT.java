@@ -1,0 +1,47 @@
+package io.ottla.browser;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ottla.testkit.Api;
+import java.util.Map;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.errors.ProducerFencedException;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** An operator finds the transaction for which a topic's readers wait, and aborts it. */
+class TransactionPageIT {
+  @RegisterExtension static final Console console = Console.ofSharedServer();
+
+  @Test
+  void anOpenTransactionIsShownAndAborted() throws Exception {
+    Api api = console.api();
+    String servers =
+        api.post(
+                "/cluster",
+                Api.object().put("name", "held").put("num_brokers", 1).put("kafka_port", 0))
+            .expect(201)
+            .findValue("kafka")
+            .asString();
+    try (var producer =
+        new KafkaProducer<>(
+            Map.of("bootstrap.servers", servers, "transactional.id", "stuck"),
+            new StringSerializer(),
+            new StringSerializer())) {
+      api.post("/topic", Api.object().put("name", "bills").put("cluster", "held")).expect(201);
+      producer.initTransactions();
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>("bills", "1")).get();
+      console.open("topic/held/bills");
+      console.click("Abort stuck");
+      console.click("Abort transaction");
+      assertThat(console.button("Abort transaction")).hasCount(0);
+      assertThatThrownBy(producer::commitTransaction).isInstanceOf(ProducerFencedException.class);
+    } finally {
+      api.delete("/cluster/held").expect(204);
+    }
+  }
+}

@@ -1,0 +1,420 @@
+package io.ottla.system;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.ottla.testkit.Api;
+import io.ottla.testkit.CuttingProxy;
+import io.ottla.testkit.FreePorts;
+import io.ottla.testkit.LoadPause;
+import io.ottla.testkit.LocalNodes;
+import io.ottla.testkit.ServerProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Each transfer becomes one debit and one credit, by three kinds of clerks: consumers over HTTP,
+ * workers of a queue, and Kafka's clients. Meanwhile nodes are killed and paused, answers are cut,
+ * and the cell splits. {@code -Dottla.bank.seconds} says for how long.
+ */
+@Timeout(value = 2, unit = TimeUnit.HOURS)
+class BankIT {
+  private static final Duration LONG = Duration.ofMinutes(3);
+  private static final List<String> BOOKS = List.of("debits", "credits");
+
+  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final Random random = new Random(seed);
+  private final List<Api> apis = new ArrayList<>();
+  private final List<AutoCloseable> opened = new ArrayList<>();
+  private final Map<String, Integer> happened = new ConcurrentSkipListMap<>();
+  private final int kafkaPort;
+  private volatile boolean isFed;
+  private volatile boolean isOver;
+  @AutoClose private LocalNodes nodes;
+
+  @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+  private Path directory;
+
+  BankIT() throws IOException {
+    kafkaPort = FreePorts.find(3).getFirst();
+  }
+
+  private interface Asking {
+    Api.Reply of(Api api) throws IOException, InterruptedException;
+  }
+
+  @BeforeEach
+  void open() throws Exception {
+    System.out.println("seed " + seed + ", in " + directory);
+    List<ServerProcess.Command> commands = new ArrayList<>();
+    for (int id = 1; id <= 3; id++) {
+      Path home = Files.createDirectories(directory.resolve("node-" + id));
+      commands.add(
+          new TestServer(home)
+              .command("--port", "0", "--data-dir", home.resolve("data").toString()));
+    }
+    nodes = LocalNodes.start(commands, LONG);
+    try (Api api = new Api(nodes.node(1).url())) {
+      api.post("/cluster", Api.object().put("name", "c1").put("kafka_port", kafkaPort)).expect(201);
+      for (String topic : List.of("transfers", "debits", "credits")) {
+        api.post("/topic", Api.object().put("name", topic).put("partitions", 6)).expect(201);
+      }
+      api.post(
+              "/queue",
+              Api.parse(
+                  "{\"name\":\"queue\",\"topics\":[\"transfers\"],\"lease_ms\":3000,\"max_deliveries\":100}"))
+          .expect(201);
+    }
+    for (ServerProcess node : nodes.all()) {
+      CuttingProxy proxy =
+          CuttingProxy.open(
+              node.url(),
+              new CuttingProxy.Cuts() {
+                @Override
+                public long requestBytes() {
+                  return CuttingProxy.Cuts.NEVER;
+                }
+
+                @Override
+                public long answerBytes() {
+                  return ThreadLocalRandom.current().nextInt(20_000);
+                }
+
+                @Override
+                public boolean abrupt() {
+                  return true;
+                }
+              });
+      apis.add(new Api(proxy.url(), Duration.ofSeconds(10)));
+      opened.addAll(List.of(apis.getLast(), proxy));
+    }
+  }
+
+  @AfterEach
+  void close() throws Exception {
+    isOver = true;
+    System.out.println(happened);
+    for (AutoCloseable one : opened) {
+      one.close();
+    }
+  }
+
+  @Test
+  void eachTransferIsBookedOnceOnBothSides() throws Exception {
+    FutureTask<Integer> fed = begin(this::feed);
+    var clerks =
+        List.of(
+            begin(this::consume),
+            begin(this::consume),
+            begin(this::work),
+            begin(this::work),
+            begin(() -> copy("a")),
+            begin(() -> copy("b")));
+    await().atMost(LONG).until(() -> happened.containsKey("kafka commit"));
+    long halfNanos = TimeUnit.SECONDS.toNanos(Integer.getInteger("ottla.bank.seconds", 60)) / 2;
+    attack(halfNanos);
+    await()
+        .atMost(LONG)
+        .until(
+            () ->
+                ask(api -> api.patch("/cluster/c1", Api.object().put("num_brokers", 6))).status()
+                    == 200);
+    attack(halfNanos);
+    isFed = true;
+    int transfers = fed.get();
+    await()
+        .atMost(LONG)
+        .pollInterval(Duration.ofSeconds(1))
+        .untilAsserted(
+            () -> {
+              for (FutureTask<Integer> clerk : clerks) {
+                if (clerk.isDone()) {
+                  clerk.get();
+                }
+              }
+              for (String group : List.of("http", "kafka")) {
+                assertThat(
+                        ask(api -> api.get("/offset?topic=transfers&group=" + group))
+                            .body()
+                            .findValuesAsString("lag"))
+                    .as(group)
+                    .containsOnly("0");
+              }
+              assertThat(ask(api -> api.get("/queue/queue")).body().path("accepted").asInt())
+                  .isEqualTo(transfers);
+              assertThat(ask(api -> api.get("/transaction")).body().path("transactions")).isEmpty();
+            });
+    System.out.println("transfers: " + transfers);
+    for (String book : BOOKS) {
+      await()
+          .atMost(LONG)
+          .untilAsserted(
+              () -> assertThat(imbalance(book, transfers)).as("%s, seed %d", book, seed).isEmpty());
+    }
+  }
+
+  /** Returns the bookings that are missing or too many. */
+  private Map<String, Integer> imbalance(String book, int transfers) throws Exception {
+    Map<String, Integer> sums = new TreeMap<>();
+    IntStream.range(0, transfers)
+        .forEach(n -> Stream.of("http", "queue", "kafka").forEach(kind -> sums.put(kind + n, -1)));
+    try (Api api = new Api(nodes.node(1).url())) {
+      for (int partition = 0; partition < 6; partition++) {
+        JsonNode read = Api.object();
+        do {
+          read =
+              api.get(
+                      "/events?max_events=1000&topic=%s&partition=%d&offset=%d"
+                          .formatted(book, partition, read.path("next_offset").asLong(0)))
+                  .expect(200);
+          read.findValuesAsString("value").forEach(booking -> sums.merge(booking, 1, Integer::sum));
+        } while (!read.path("events").isEmpty());
+      }
+    }
+    sums.values().removeIf(sum -> sum == 0);
+    return sums;
+  }
+
+  private void attack(long nanos) throws Exception {
+    for (long startNanos = System.nanoTime(); System.nanoTime() - startNanos < nanos; ) {
+      int id = 1 + random.nextInt(3);
+      if (random.nextBoolean()) {
+        nodes.node(id).kill();
+        pause(3000);
+        nodes.restart(id);
+        note("kill");
+      } else {
+        for (String signal : List.of("STOP", "CONT")) {
+          new ProcessBuilder("sh", "-c", "kill -" + signal + " " + nodes.node(id).pid())
+              .start()
+              .waitFor();
+          pause(5000);
+        }
+        note("pause");
+      }
+      pause(10_000);
+    }
+  }
+
+  private static void pause(int longestMs) throws InterruptedException {
+    LoadPause.pause(Duration.ofMillis(ThreadLocalRandom.current().nextInt(longestMs)));
+  }
+
+  private int feed() throws Exception {
+    int count = 0;
+    for (; !isFed; count++) {
+      var transfer =
+          Api.object().put("topic", "transfers").put("id", "" + count).put("value", count);
+      assertThat(ask(api -> api.post("/events", transfer)).status()).isIn(200, 201);
+      pause(80);
+    }
+    return count;
+  }
+
+  /** As the recipe says: after any doubt about its position, a clerk begins as a new consumer. */
+  private int consume() throws Exception {
+    while (!isOver) {
+      long id =
+          ask(api ->
+                  api.post(
+                      "/consumer",
+                      Api.parse(
+                          "{\"group\":\"http\",\"topics\":[\"transfers\"],\"from\":\"earliest\","
+                              + "\"auto_commit\":false,\"session_timeout_ms\":6000}")))
+              .expect(201)
+              .required("consumer_id")
+              .asLong();
+      String cursor = "";
+      for (boolean goesOn = true; goesOn; ) {
+        String path = "/events?max_events=20&wait_ms=500&consumer_id=" + id + cursor;
+        Optional<Api.Reply> reply =
+            cursor.isEmpty() ? once(api -> api.get(path)) : Optional.of(ask(api -> api.get(path)));
+        JsonNode read = reply.map(Api.Reply::body).orElse(Api.object());
+        goesOn =
+            read.has("cursor")
+                && book(
+                    "http",
+                    read,
+                    Api.object().put("consumer_id", id).set("cursor", read.get("cursor")));
+        cursor = "&cursor=" + read.path("cursor").asString("");
+      }
+      ask(api -> api.delete("/consumer/" + id));
+    }
+    return 0;
+  }
+
+  private int work() throws Exception {
+    while (!isOver) {
+      JsonNode taken =
+          ask(api ->
+                  api.post(
+                      "/queue/queue/take", Api.object().put("max_events", 20).put("wait_ms", 500)))
+              .expect(200);
+      book("queue", taken, Api.object().put("queue", "queue").set("accept", taken.get("lease")));
+    }
+    return 0;
+  }
+
+  private boolean book(String kind, JsonNode read, ObjectNode request) throws Exception {
+    ArrayNode events = request.putArray("events");
+    read.findValuesAsString("value")
+        .forEach(
+            n ->
+                BOOKS.forEach(
+                    book -> events.addObject().put("topic", book).put("value", kind + n)));
+    if (events.isEmpty()) {
+      return true;
+    }
+    Api.Reply reply = ask(api -> api.post("/transaction", request));
+    String outcome = reply.body().path("code").asString("" + reply.status());
+    note(kind + " " + outcome);
+    assertThat(outcome).isIn("201", "202", "already_committed", "not_assigned", "lease_lost");
+    return reply.status() < 300 || outcome.equals("already_committed");
+  }
+
+  private int copy(String id) {
+    String servers =
+        "127.0.0.1:%d,127.0.0.1:%d,127.0.0.1:%d".formatted(kafkaPort, kafkaPort + 1, kafkaPort + 2);
+    while (!isOver) {
+      var producer =
+          new KafkaProducer<>(
+              Map.of(
+                  "bootstrap.servers",
+                  servers,
+                  "transactional.id",
+                  id,
+                  "transaction.timeout.ms",
+                  10_000),
+              new StringSerializer(),
+              new StringSerializer());
+      try (var consumer =
+          new KafkaConsumer<>(
+              Map.of(
+                  "bootstrap.servers",
+                  servers,
+                  "group.id",
+                  "kafka",
+                  "enable.auto.commit",
+                  false,
+                  "auto.offset.reset",
+                  "earliest",
+                  "session.timeout.ms",
+                  6000,
+                  "heartbeat.interval.ms",
+                  500),
+              new StringDeserializer(),
+              new StringDeserializer())) {
+        producer.initTransactions();
+        consumer.subscribe(List.of("transfers"));
+        while (!isOver) {
+          copy(consumer.poll(Duration.ofMillis(500)), consumer.groupMetadata(), producer);
+        }
+      } catch (KafkaException e) {
+        note("kafka " + (e.getCause() == null ? e : e.getCause()).getClass().getSimpleName());
+      } finally {
+        producer.close(Duration.ZERO);
+      }
+    }
+    return 0;
+  }
+
+  private void copy(
+      ConsumerRecords<String, String> read,
+      ConsumerGroupMetadata member,
+      KafkaProducer<String, String> producer) {
+    for (boolean isDone = read.isEmpty(); !isDone; ) {
+      producer.beginTransaction();
+      read.forEach(
+          one ->
+              BOOKS.forEach(
+                  book -> {
+                    var _ =
+                        producer.send(
+                            new ProducerRecord<>(
+                                book, book + one.value(), "\"kafka" + one.value() + "\""));
+                  }));
+      producer.sendOffsetsToTransaction(read.nextOffsets(), member);
+      isDone = ThreadLocalRandom.current().nextInt(5) > 0;
+      if (isDone) {
+        producer.commitTransaction();
+      } else {
+        producer.abortTransaction();
+      }
+      note(isDone ? "kafka commit" : "kafka abort");
+    }
+  }
+
+  /** Sends the same request to any node, until one answers it. */
+  private Api.Reply ask(Asking asking) throws InterruptedException {
+    while (!isOver) {
+      Optional<Api.Reply> reply = once(asking);
+      if (reply.isPresent()) {
+        return reply.get();
+      }
+      pause(100);
+    }
+    throw new InterruptedException("the test is over");
+  }
+
+  private Optional<Api.Reply> once(Asking asking) throws InterruptedException {
+    try {
+      return Optional.of(asking.of(apis.get(ThreadLocalRandom.current().nextInt(3))))
+          .filter(reply -> reply.status() != 503);
+    } catch (IOException e) {
+      note("no answer");
+      return Optional.empty();
+    }
+  }
+
+  private void note(String what) {
+    happened.merge(what, 1, Integer::sum);
+  }
+
+  private FutureTask<Integer> begin(Callable<Integer> work) {
+    FutureTask<Integer> task =
+        new FutureTask<>(
+            () -> {
+              try {
+                return work.call();
+              } catch (Exception | AssertionError e) {
+                note("ended by " + e);
+                throw e;
+              }
+            });
+    Thread.ofPlatform().daemon().start(task);
+    return task;
+  }
+}
