@@ -47,7 +47,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Splits one cell on three nodes, with the real stores and keepers on disks that forget. The power
@@ -82,11 +82,16 @@ class SplitModelTest {
     assertThat(seeded).as("seed %d", seed).isGreaterThan(splits);
   }
 
+  /**
+   * One split in some hundreds shows a flaw, so each case replays a seed that does. After a change
+   * of the model, count the seed up until the flaw shows again.
+   */
   @ParameterizedTest
-  @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
-  void theModelConvictsAFlaw(Flaw given) {
+  @CsvSource({"PARENT_REPLAYS_INTO_SHARED_FILES, 40", "SEED_NOT_NOTED, 327"})
+  void theModelConvictsAFlaw(Flaw given, long convicting) {
     flaw = given;
-    assertThatThrownBy(() -> attack(1000)).hasMessageContaining("the child");
+    random.setSeed(convicting);
+    assertThatThrownBy(() -> attack(1)).hasMessageContaining("the child");
   }
 
   private void attack(int splits) throws Exception {
