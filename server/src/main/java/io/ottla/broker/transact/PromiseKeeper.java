@@ -11,9 +11,11 @@ import io.ottla.broker.transaction.TransactionChange.KeepParts;
 import io.ottla.broker.transaction.TransactionChange.PartsKept;
 import io.ottla.loop.Loop;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 
 /**
  * Sends one data group what one home owes to it, while that home is led here. Thread-safe.
@@ -29,16 +31,14 @@ final class PromiseKeeper {
   private final DataGroup home;
   private final int group;
 
-  // The monitor guards these. It is not held while anything is sent.
-  private PartNumber wanted = PartNumber.NONE;
-  private PartNumber kept = PartNumber.NONE;
-  private boolean isSending;
-
   /**
-   * Up to here the home owed nothing, as another leader has sent it. This only ends waits: nothing
-   * is skipped or struck for it.
+   * The numbers that somebody waits for. A thread sends while there are any. The monitor guards
+   * them, and nobody is woken under it.
    */
-  private PartNumber struck = PartNumber.NONE;
+  private final NavigableMap<PartNumber, CompletableFuture<Boolean>> wanted = new TreeMap<>();
+
+  /** What the group has confirmed to this keeper. Only the sending thread writes it. */
+  private volatile PartNumber kept = PartNumber.NONE;
 
   PromiseKeeper(ServingCluster cluster, DataGroup home, int group) {
     this.cluster = cluster;
@@ -46,47 +46,32 @@ final class PromiseKeeper {
     this.group = group;
   }
 
-  /** Has all parts up to this number sent. Never blocks. */
-  synchronized void send(PartNumber upTo) {
-    wanted = Collections.max(List.of(wanted, upTo));
-    if (!isSending && wanted.compareTo(kept) > 0) {
-      Loop.on(Thread.ofVirtual(), "promises-" + home.number() + "-" + group, this::turn).start();
-      isSending = true;
-    }
-  }
-
   /**
-   * Returns whether the group has applied all parts up to this number, at the latest at the
-   * deadline.
+   * Has all parts up to this number sent, and never blocks. The result is true once the group has
+   * them, and false if the home is led elsewhere.
    */
-  synchronized boolean await(PartNumber upTo, long deadlineNanos) throws InterruptedException {
-    while (!has(upTo) && isSending && deadlineNanos - System.nanoTime() > 0) {
-      TimeUnit.NANOSECONDS.timedWait(this, deadlineNanos - System.nanoTime());
+  synchronized Future<Boolean> send(PartNumber upTo) {
+    if (kept.compareTo(upTo) >= 0) {
+      return CompletableFuture.completedFuture(true);
     }
-    return has(upTo);
-  }
-
-  private boolean has(PartNumber number) {
-    return kept.compareTo(number) >= 0 || struck.compareTo(number) >= 0;
+    if (wanted.isEmpty()) {
+      Loop.on(Thread.ofVirtual(), "promises-" + home.number() + "-" + group, this::turn).start();
+    }
+    return wanted.computeIfAbsent(upTo, _ -> new CompletableFuture<>());
   }
 
   private boolean turn() throws InterruptedException {
-    PartNumber from;
     PartNumber upTo;
     synchronized (this) {
-      from = kept;
-      upTo = wanted;
+      upTo = wanted.lastKey();
     }
     Promises promises = home.ledHere().map(led -> led.transactions().promises()).orElse(null);
     if (promises == null) {
-      return reached(from, false);
+      return answer(upTo, false);
     }
-    List<OwedPart> parts = promises.owedTo(group, from, ENTRY_BYTES);
+    List<OwedPart> parts = promises.owedTo(group, kept, ENTRY_BYTES);
     if (parts.isEmpty()) {
-      synchronized (this) {
-        struck = upTo;
-        return reached(from, !wanted.equals(upTo));
-      }
+      return answer(upTo, true); // another leader has sent and struck them
     }
     if (group > cluster.dataGroups().size()
         || !cluster
@@ -96,18 +81,24 @@ final class PromiseKeeper {
       Thread.sleep(PAUSE);
       return true;
     }
-    PartNumber last = parts.getLast().number();
+    kept = parts.getLast().number();
     if (promises.owedBytes() > ENTRY_BYTES || promises.isPassingOn()) {
-      strike(last);
+      strike(kept);
     }
-    return reached(last, true);
+    return answer(kept, true);
   }
 
-  private synchronized boolean reached(PartNumber number, boolean mayGoOn) {
-    kept = number;
-    isSending = mayGoOn && wanted.compareTo(kept) > 0;
-    notifyAll();
-    return isSending;
+  /** Ends the waits up to this number. Returns whether others are left. */
+  private boolean answer(PartNumber upTo, boolean isKept) {
+    List<CompletableFuture<Boolean>> ended;
+    boolean goesOn;
+    synchronized (this) {
+      ended = List.copyOf(wanted.headMap(upTo, true).values());
+      wanted.headMap(upTo, true).clear();
+      goesOn = !wanted.isEmpty();
+    }
+    ended.forEach(one -> one.complete(isKept));
+    return goesOn;
   }
 
   /**
@@ -115,10 +106,7 @@ final class PromiseKeeper {
    * timer does it.
    */
   void strikeKept(Promises promises) {
-    PartNumber upTo;
-    synchronized (this) {
-      upTo = kept;
-    }
+    PartNumber upTo = kept;
     if (promises.owedTo(group, PartNumber.NONE, 0).stream()
         .anyMatch(oldest -> oldest.number().compareTo(upTo) <= 0)) {
       strike(upTo);

@@ -12,7 +12,6 @@ import io.ottla.broker.store.Outcome;
 import io.ottla.broker.store.Outcome.Ruled;
 import io.ottla.broker.store.StoreTransactions;
 import io.ottla.broker.transaction.Promises;
-import io.ottla.broker.transaction.Promises.PartNumber;
 import io.ottla.broker.transaction.TransactionChange;
 import io.ottla.broker.transaction.TransactionChange.ForgetIdle;
 import io.ottla.broker.transaction.TransactionChange.TakeStep;
@@ -29,7 +28,10 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -132,18 +134,21 @@ final class TransactionHome {
     if (promises == null) {
       return false;
     }
-    Map<Integer, PartNumber> owed = promises.newestOwed();
-    owed.forEach((other, number) -> keeper(other).send(number));
+    Map<Integer, Future<Boolean>> owed = new HashMap<>();
+    promises.newestOwed().forEach((other, number) -> owed.put(other, keeper(other).send(number)));
     if (!promises.isPassingOn()) {
       owed.keySet().retainAll(groups);
     }
     try {
-      for (Map.Entry<Integer, PartNumber> one : owed.entrySet()) {
-        if (!keeper(one.getKey()).await(one.getValue(), deadlineNanos)) {
+      for (Future<Boolean> isKept : owed.values()) {
+        if (!isKept.get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
           return false;
         }
       }
       return true;
+    } catch (TimeoutException | ExecutionException e) {
+      return false;
+
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;
@@ -164,7 +169,7 @@ final class TransactionHome {
         .forEach(
             (other, number) -> {
               keeper(other).strikeKept(state.promises());
-              keeper(other).send(number);
+              var _ = keeper(other).send(number);
             });
     long nowNanos = System.nanoTime();
     Map<Sighting, Long> seen = new HashMap<>();
