@@ -94,8 +94,10 @@ public final class RaftSettings {
         properties, time(settings.firstElectionTimeoutMax()));
     RaftServerConfigKeys.Rpc.setRequestTimeout(properties, seconds(10));
     RaftServerConfigKeys.Rpc.setSlownessTimeout(properties, seconds(60));
-    // The time for which a leader that stepped down may not stand for election.
-    RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, seconds(2));
+    // A leader that has lost its majority often has the longest journal, so nobody else can win.
+    // It stands again like any follower. Pre-votes keep it from disturbing a successor.
+    RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
+        properties, time(settings.electionTimeoutMin()));
     // This only costs heap: our own state recognizes duplicates, never this cache.
     RaftServerConfigKeys.RetryCache.setExpiryTime(properties, seconds(5));
     // A process that was paused must not close its servers.
