@@ -28,7 +28,7 @@ public final class CuttingProxy implements AutoCloseable {
   private final AtomicLong connections = new AtomicLong();
   private final Flow requests = new Flow();
   private final Flow answers = new Flow();
-  private volatile int targetPort;
+  private volatile InetSocketAddress target;
 
   /** The places at which connections are cut. Called from many threads. */
   public interface Cuts {
@@ -93,13 +93,16 @@ public final class CuttingProxy implements AutoCloseable {
 
   private CuttingProxy(ServerSocket listening, int targetPort, Cuts cuts) {
     this.listening = listening;
-    this.targetPort = targetPort;
+    this.target = new InetSocketAddress(InetAddress.getLoopbackAddress(), targetPort);
     this.cuts = cuts;
   }
 
-  /** Opens a proxy on any free port, to the server at {@code target} on the loopback interface. */
+  /** Opens a proxy on any free port, to the server at {@code target}. */
   public static CuttingProxy open(URI target, Cuts cuts) throws IOException {
-    return open(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), target.getPort(), cuts);
+    CuttingProxy proxy =
+        open(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), target.getPort(), cuts);
+    proxy.redirect(target);
+    return proxy;
   }
 
   /**
@@ -123,7 +126,7 @@ public final class CuttingProxy implements AutoCloseable {
 
   /** Sends new connections to another server. */
   public void redirect(URI target) {
-    targetPort = target.getPort();
+    this.target = new InetSocketAddress(target.getHost(), target.getPort());
   }
 
   /** The number of connections so far. */
@@ -176,7 +179,7 @@ public final class CuttingProxy implements AutoCloseable {
     try {
       client.setTcpNoDelay(true);
       server.setTcpNoDelay(true);
-      server.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), targetPort));
+      server.connect(target);
       open.add(server);
       Thread back =
           Thread.ofVirtual().start(() -> pass(server, client, answers, cuts.answerBytes()));

@@ -38,7 +38,7 @@ class SeededBugsIT {
 
   @Test
   void everySeededBugIsConvicted() throws IOException, InterruptedException, URISyntaxException {
-    Path agent = agentJar();
+    Path agent = agentJar(directory);
     List<String> free = new ArrayList<>();
     System.out.printf("seed %d%n%-36s %s%n", seed, "bug", "convicted by");
     for (SeededBug bug : chosen()) {
@@ -120,7 +120,7 @@ class SeededBugsIT {
   }
 
   /** The agent, its advices and where Byte Buddy is. */
-  private Path agentJar() throws IOException, URISyntaxException {
+  static Path agentJar(Path directory) throws IOException, URISyntaxException {
     Manifest manifest = new Manifest();
     Attributes attributes = manifest.getMainAttributes();
     attributes.put(Attributes.Name.MANIFEST_VERSION, "1.0");

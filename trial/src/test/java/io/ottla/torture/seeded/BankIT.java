@@ -1,29 +1,31 @@
-package io.ottla.system;
+package io.ottla.torture.seeded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.ottla.testkit.Api;
 import io.ottla.testkit.CuttingProxy;
-import io.ottla.testkit.FreePorts;
 import io.ottla.testkit.LoadPause;
-import io.ottla.testkit.LocalNodes;
-import io.ottla.testkit.ServerProcess;
+import io.ottla.testkit.MachineNetwork;
+import io.ottla.torture.nodes.AttackedNode;
+import io.ottla.torture.nodes.Machine;
+import io.ottla.torture.nodes.NodeFaults;
+import io.ottla.torture.run.Run;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
@@ -35,8 +37,6 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -47,48 +47,51 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Each transfer becomes one debit and one credit, by three kinds of clerks: consumers over HTTP,
- * workers of a queue, and Kafka's clients. Meanwhile nodes are killed and paused, answers are cut,
- * and the cell splits. {@code -Dottla.bank.seconds} says for how long.
+ * workers of a queue, and Kafka's clients. Meanwhile the nodes suffer all {@link NodeFaults},
+ * answers are cut, and the cell splits. {@code -Dottla.bank.seconds} says for how long.
  */
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 class BankIT {
   private static final Duration LONG = Duration.ofMinutes(3);
   private static final List<String> BOOKS = List.of("debits", "credits");
+  private static final int KAFKA_PORT = 9092;
 
   private final long seed = Long.getLong("ottla.seed", System.nanoTime());
-  private final Random random = new Random(seed);
+  private final List<AttackedNode> nodes = new ArrayList<>();
   private final List<Api> apis = new ArrayList<>();
   private final List<AutoCloseable> opened = new ArrayList<>();
   private final Map<String, Integer> happened = new ConcurrentSkipListMap<>();
-  private final int kafkaPort;
+
   private volatile boolean isFed;
   private volatile boolean isOver;
-  @AutoClose private LocalNodes nodes;
+  private Run run;
+  private NodeFaults faults;
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   private Path directory;
-
-  BankIT() throws IOException {
-    kafkaPort = FreePorts.find(3).getFirst();
-  }
 
   private interface Asking {
     Api.Reply of(Api api) throws IOException, InterruptedException;
   }
 
-  @BeforeEach
-  void open() throws Exception {
+  private void open(List<String> jvmOptions) throws Exception {
     System.out.println("seed " + seed + ", in " + directory);
-    List<ServerProcess.Command> commands = new ArrayList<>();
+    assumeTrue(MachineNetwork.isPossible(), "only root may give each node a network of its own");
+    MachineNetwork network = MachineNetwork.create(3);
+    opened.add(network);
     for (int id = 1; id <= 3; id++) {
-      Path home = Files.createDirectories(directory.resolve("node-" + id));
-      commands.add(
-          new TestServer(home)
-              .command("--port", "0", "--data-dir", home.resolve("data").toString()));
+      nodes.add(
+          new AttackedNode(
+              id, Machine.of(network, 3), directory.resolve("node-" + id), jvmOptions));
+      opened.add(nodes.getLast()::kill);
+      nodes.getLast().launch();
     }
-    nodes = LocalNodes.start(commands, LONG);
-    try (Api api = new Api(nodes.node(1).url())) {
-      api.post("/cluster", Api.object().put("name", "c1").put("kafka_port", kafkaPort)).expect(201);
+    run = Run.of(seed, directory, false);
+    faults = new NodeFaults(run, network, nodes);
+    awaitReady();
+    try (Api api = new Api(nodes.getFirst().url())) {
+      api.post("/cluster", Api.object().put("name", "c1").put("kafka_port", KAFKA_PORT))
+          .expect(201);
       for (String topic : List.of("transfers", "debits", "credits")) {
         api.post("/topic", Api.object().put("name", topic).put("partitions", 6)).expect(201);
       }
@@ -98,7 +101,7 @@ class BankIT {
                   "{\"name\":\"queue\",\"topics\":[\"transfers\"],\"lease_ms\":3000,\"max_deliveries\":100}"))
           .expect(201);
     }
-    for (ServerProcess node : nodes.all()) {
+    for (AttackedNode node : nodes) {
       CuttingProxy proxy =
           CuttingProxy.open(
               node.url(),
@@ -119,7 +122,7 @@ class BankIT {
                 }
               });
       apis.add(new Api(proxy.url(), Duration.ofSeconds(10)));
-      opened.addAll(List.of(apis.getLast(), proxy));
+      opened.addAll(List.of(proxy, apis.getLast()));
     }
   }
 
@@ -127,13 +130,14 @@ class BankIT {
   void close() throws Exception {
     isOver = true;
     System.out.println(happened);
-    for (AutoCloseable one : opened) {
+    for (AutoCloseable one : opened.reversed()) {
       one.close();
     }
   }
 
   @Test
   void eachTransferIsBookedOnceOnBothSides() throws Exception {
+    open(List.of());
     FutureTask<Integer> fed = begin(this::feed);
     var clerks =
         List.of(
@@ -178,6 +182,8 @@ class BankIT {
               assertThat(ask(api -> api.get("/transaction")).body().path("transactions")).isEmpty();
             });
     System.out.println("transfers: " + transfers);
+    faults.report();
+    assertThat(run.findings().lines()).isEmpty();
     for (String book : BOOKS) {
       await()
           .atMost(LONG)
@@ -186,12 +192,40 @@ class BankIT {
     }
   }
 
+  @Test
+  void theBooksConvictAForgottenPromise() throws Exception {
+    open(
+        List.of(
+            "-javaagent:%s=%s,"
+                .formatted(SeededBugsIT.agentJar(directory), SeededBug.PROMISE_FORGOTTEN)));
+    var _ = List.of(begin(this::feed), begin(this::consume), begin(this::work));
+    for (int kills = 0;
+        imbalance("debits", 0).values().stream().allMatch(count -> count == 1);
+        kills++) {
+      assertThat(kills).as("kills without a double booking").isLessThan(15);
+      // Right after an answer, the home has not struck what is kept. So its next leader sends it
+      // again.
+      happened.clear();
+      await()
+          .atMost(LONG)
+          .pollInterval(Duration.ofMillis(2))
+          .until(() -> happened.getOrDefault("queue 201", 0) > 10);
+      for (AttackedNode node : nodes) {
+        node.kill();
+      }
+      for (AttackedNode node : nodes) {
+        node.launch();
+      }
+      awaitReady();
+    }
+  }
+
   /** Returns the bookings that are missing or too many. */
   private Map<String, Integer> imbalance(String book, int transfers) throws Exception {
     Map<String, Integer> sums = new TreeMap<>();
     IntStream.range(0, transfers)
         .forEach(n -> Stream.of("http", "queue", "kafka").forEach(kind -> sums.put(kind + n, -1)));
-    try (Api api = new Api(nodes.node(1).url())) {
+    try (Api api = new Api(nodes.getFirst().url())) {
       for (int partition = 0; partition < 6; partition++) {
         JsonNode read = Api.object();
         do {
@@ -210,22 +244,20 @@ class BankIT {
 
   private void attack(long nanos) throws Exception {
     for (long startNanos = System.nanoTime(); System.nanoTime() - startNanos < nanos; ) {
-      int id = 1 + random.nextInt(3);
-      if (random.nextBoolean()) {
-        nodes.node(id).kill();
-        pause(3000);
-        nodes.restart(id);
-        note("kill");
-      } else {
-        for (String signal : List.of("STOP", "CONT")) {
-          new ProcessBuilder("sh", "-c", "kill -" + signal + " " + nodes.node(id).pid())
-              .start()
-              .waitFor();
-          pause(5000);
-        }
-        note("pause");
-      }
+      faults.next(nodes.get(run.random().nextInt(3)));
+      awaitReady();
       pause(10_000);
+    }
+  }
+
+  private void awaitReady() {
+    for (AttackedNode node : nodes) {
+      try (Api api = new Api(node.url())) {
+        await()
+            .atMost(LONG)
+            .ignoreExceptions()
+            .untilAsserted(() -> api.get("/health/ready").expect(200));
+      }
     }
   }
 
@@ -307,7 +339,9 @@ class BankIT {
 
   private int copy(String id) {
     String servers =
-        "127.0.0.1:%d,127.0.0.1:%d,127.0.0.1:%d".formatted(kafkaPort, kafkaPort + 1, kafkaPort + 2);
+        nodes.stream()
+            .map(node -> node.url().getHost() + ":" + (KAFKA_PORT + node.id() - 1))
+            .collect(Collectors.joining(","));
     while (!isOver) {
       var producer =
           new KafkaProducer<>(
