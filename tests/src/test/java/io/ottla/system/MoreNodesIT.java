@@ -13,10 +13,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Assumptions;
@@ -35,9 +38,13 @@ class MoreNodesIT {
   private static final String FILLER = "x".repeat(500_000);
 
   private static final Duration LONG = Duration.ofMinutes(3);
+  private static final Duration LOST_AFTER = Duration.ofSeconds(30);
 
   @AutoClose private LocalNodes nodes;
   @TempDir private Path directory;
+
+  /** The node of each broker at the last balance. */
+  private final Map<Integer, Integer> homes = new HashMap<>();
 
   private ServerProcess.Command command(int id) throws IOException {
     Path home = Files.createDirectories(directory.resolve("node-" + id));
@@ -48,7 +55,7 @@ class MoreNodesIT {
             "--data-dir",
             home.resolve("data").toString(),
             "--node-lost-after",
-            "30s");
+            LOST_AFTER.toSeconds() + "s");
   }
 
   @Test
@@ -60,20 +67,25 @@ class MoreNodesIT {
       nodes.add(command(4));
       awaitBalance(load, 4);
       nodes.add(command(5));
+      long begunNanos = System.nanoTime();
       nodes.add(command(6));
       nodes.node(4).kill();
       nodes.restart(4);
-      awaitBalance(load, 6);
+      awaitBalance(load, 6, begunNanos);
       nodes.node(2).kill(); // for good, with its disk
-      awaitBalance(load, 5);
+      begunNanos = System.nanoTime() + LOST_AFTER.toNanos();
+      awaitBalance(load, 5, begunNanos);
+      begunNanos = System.nanoTime();
       for (int id : List.of(2, 1, 3)) {
         load.ask(api -> api.post("/node/" + id + "/drain", Api.object())).expect(200);
+      }
+      for (int id : List.of(2, 1, 3)) {
         Awaitility.await()
             .atMost(LONG)
             .until(() -> load.ask(api -> api.delete("/node/" + id)).status() != 409);
         nodes.node(id).kill();
       }
-      awaitBalance(load, 3);
+      awaitBalance(load, 3, begunNanos);
       finish(load);
     }
   }
@@ -187,26 +199,40 @@ class MoreNodesIT {
                 .put("partitions", partitions)
                 .put("compression", "none"))
         .expect(201);
-    for (int i = 0; i < eventsEach; i++) {
-      for (int partition = 0; partition < partitions; partition++) {
-        api.post(
-                "/events",
-                Api.object()
-                    .put("topic", "large")
-                    .put("partition", partition)
-                    .put("value", i + FILLER))
-            .expect(201);
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (Future<?> one :
+          IntStream.range(0, partitions)
+              .mapToObj(
+                  partition -> threads.submit(() -> fillPartition(api, partition, eventsEach)))
+              .toList()) {
+        one.get();
       }
     }
     return eventsEach;
+  }
+
+  private static Void fillPartition(Api api, int partition, long events) throws Exception {
+    for (int i = 0; i < events; i++) {
+      api.post(
+              "/events",
+              Api.object()
+                  .put("topic", "large")
+                  .put("partition", partition)
+                  .put("value", i + FILLER))
+          .expect(201);
+    }
+    return null;
   }
 
   /**
    * Waits until so many nodes have about as many whole brokers. Times are only printed, as this
    * machine may be busy.
    */
-  private static void awaitBalance(NumberedLoad load, int count) {
-    long begunNanos = System.nanoTime();
+  private void awaitBalance(NumberedLoad load, int count) throws Exception {
+    awaitBalance(load, count, System.nanoTime());
+  }
+
+  private void awaitBalance(NumberedLoad load, int count, long begunNanos) throws Exception {
     Awaitility.await()
         .atMost(LONG)
         .pollInterval(Duration.ofMillis(300))
@@ -225,9 +251,22 @@ class MoreNodesIT {
                   .allMatch(
                       size -> size <= Math.ceilDiv(brokers, count) && size >= brokers / count);
             });
+    double seconds = (System.nanoTime() - begunNanos) / 1e9;
+    long movedBytes = 0;
+    for (JsonNode node : load.ask(api -> api.get("/node")).expect(200).required("nodes")) {
+      int id = node.required("id").asInt();
+      for (JsonNode broker : node.required("brokers")) {
+        Integer before = homes.put(broker.required("id").asInt(), id);
+        movedBytes += before == null || before == id ? 0 : broker.required("size_bytes").asLong();
+      }
+    }
     System.out.printf(
-        "%d nodes: balanced after %d ms, longest ack %d ms%n",
-        count, (System.nanoTime() - begunNanos) / 1_000_000, load.longestAck().toMillis());
+        "%d nodes: %d MiB balanced in %.1f s, %.0f MiB/s, longest ack %d ms%n",
+        count,
+        movedBytes >> 20,
+        seconds,
+        (movedBytes >> 20) / seconds,
+        load.longestAck().toMillis());
   }
 
   @Test

@@ -39,7 +39,13 @@ final class MoveTarget {
   private static final Logger LOG = LoggerFactory.getLogger(MoveTarget.class);
   private static final Pattern COPY =
       Pattern.compile("broker-(\\d+)\\.(arriving|arrived)-(\\d{1,18})");
-  private static final long BYTES_PER_SECOND = 64L << 20;
+
+  /**
+   * With its hand-over, a large move then averages 64 MiB/s. A quarter of a gigabit line stays
+   * free.
+   */
+  private static final long BYTES_PER_SECOND = 80L << 20;
+
   private static final long LONGEST_BURST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** The broker stops once a pass has fetched less than this, or after so many passes. */
