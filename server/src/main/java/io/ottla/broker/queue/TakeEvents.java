@@ -80,6 +80,13 @@ public final class TakeEvents {
     private final long deadlineNanos;
     private final Map<QueueKey, WorkResult> acked = new HashMap<>();
     private ServedQueue queue;
+
+    /**
+     * The offsets to lease next. They double in a gap, such as an aborted transaction. What is too
+     * much goes back.
+     */
+    private int reach;
+
     private List<QueueEvent> events = List.of();
     private @Nullable Refusal refusal;
 
@@ -87,6 +94,7 @@ public final class TakeEvents {
       this.queue = queue;
       this.request = request;
       this.maxEvents = request.limits().maxEvents();
+      this.reach = maxEvents;
       this.deadlineNanos = System.nanoTime() + request.limits().maxWait().toNanos();
     }
 
@@ -185,13 +193,16 @@ public final class TakeEvents {
     }
 
     private void work(QueuePartition partition, List<Ack> acks, boolean again) {
-      Work work = new Work(partition.rules(), request.lease(), maxEvents, again, acks);
+      Work work = new Work(partition.rules(), request.lease(), reach, again, acks);
       Optional<WorkResult> result =
           note(partition.work(work, request.scope() != LeaseScope.SESSION));
       if (result.isPresent()) {
         acked.putIfAbsent(partition.key(), result.get());
         events =
             note(reader.given(partition, result.get().given(), request.limits())).orElse(events);
+        if (events.isEmpty() && !result.get().given().isEmpty()) {
+          reach = Math.max(maxEvents, Math.min(2 * reach, Lease.MOST_EVENTS));
+        }
       }
     }
 

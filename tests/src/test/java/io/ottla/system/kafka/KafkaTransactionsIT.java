@@ -82,6 +82,38 @@ class KafkaTransactionsIT {
   }
 
   @Test
+  void aWorkerOfSingleEventsGetsPastALargeAbort() throws Exception {
+    try (var producer = producer(60_000)) {
+      producer.beginTransaction();
+      for (int i = 0; i < 50_000; i++) {
+        var _ = producer.send(new ProducerRecord<>(name, 0, null, new byte[] {'0'}));
+      }
+      producer.flush();
+      producer.abortTransaction();
+    }
+    api.post(
+            "/queue",
+            Api.object()
+                .put("name", name)
+                .put("from", "earliest")
+                .set("topics", Api.parse("[\"" + name + "\"]")))
+        .expect(201);
+    for (int value : List.of(1, 2)) {
+      api.post("/events", Api.object().put("topic", name).put("partition", 0).put("value", value))
+          .expect(201);
+    }
+    for (String value : List.of("1", "2")) {
+      JsonNode taken =
+          api.post(
+                  "/queue/" + name + "/take",
+                  Api.object().put("max_events", 1).put("wait_ms", 30_000))
+              .expect(200);
+      assertThat(taken.findValuesAsString("value")).containsExactly(value);
+      assertThat(taken.findValuesAsString("delivery")).containsExactly("1");
+    }
+  }
+
+  @Test
   void aNewProducerAnOperatorAndTheTimeOutEndWhatIsOpen() throws Exception {
     try (var former = send(producer(60_000), 1);
         var next = send(producer(60_000), 2);
