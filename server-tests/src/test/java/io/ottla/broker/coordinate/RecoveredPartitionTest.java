@@ -14,7 +14,19 @@ import io.ottla.broker.host.TestDeployment;
 import io.ottla.broker.poll.PollEvents.PollResult;
 import io.ottla.broker.poll.PollEvents.PollResult.NamedPartition;
 import io.ottla.broker.poll.PollEvents.PollResult.Skipped;
+import io.ottla.broker.produce.AllocateProducerId;
+import io.ottla.broker.sequence.ProducerClaim.ProducerKey;
+import io.ottla.broker.serve.DataGroup;
 import io.ottla.broker.serve.ServingCluster;
+import io.ottla.broker.store.DataEntry;
+import io.ottla.broker.store.Outcome;
+import io.ottla.broker.transact.TransactionHomes;
+import io.ottla.broker.transaction.OpenTransactions.HeldOffsets;
+import io.ottla.broker.transaction.TransactionChange;
+import io.ottla.broker.transaction.TransactionChange.HoldOffsets;
+import io.ottla.broker.transaction.TransactionChange.TakeStep;
+import io.ottla.broker.transaction.TransactionStep.Enter;
+import io.ottla.broker.transaction.TransactionStep.JoinGroups;
 import io.ottla.disk.SystemDisk;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,12 +35,16 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Consumers of a partition that was recovered without its last events. */
+/** Consumers and transactions of a group that was recovered without its last entries. */
 class RecoveredPartitionTest {
   private static final int BROKERS = 3;
   private static final int EVENTS = 20;
@@ -62,7 +78,7 @@ class RecoveredPartitionTest {
       cursor = read.cursor();
       value(it.tryCommit(early));
       value(it.tryCommit(late));
-      loseTheEnd(it);
+      loseTheEnd(it, "event-" + DAMAGED, "event-" + (EVENTS - 1));
     }
     try (var recover =
         RecoverDeployment.open(List.of(data), new SystemDisk(), InstantSource.system())) {
@@ -98,6 +114,70 @@ class RecoveredPartitionTest {
     }
   }
 
+  @Test
+  void aTransactionThatItsHomeHasLostIsAbortedAndNoOther() throws IOException {
+    int written = 1 + GroupCoordinators.dataGroupOf("lost-id", BROKERS) % BROKERS;
+    try (Consuming it = Consuming.over(TestDeployment.openWithoutCheckpoints(data))) {
+      it.deployment.createCluster("c1", BROKERS);
+      it.deployment.awaitSpreadLeaders();
+      ServingCluster cluster = it.deployment.deployment().clusters().getFirst();
+      beginTransaction(cluster, "kept-id", 1, written);
+      beginTransaction(cluster, "lost-id", 2, written);
+      loseTheEnd(it, "lost-id", "lost-id");
+    }
+    try (var recover =
+        RecoverDeployment.open(List.of(data), new SystemDisk(), InstantSource.system())) {
+      value(recover.recoverAllGroups("c1", 1, true));
+    }
+
+    try (TestDeployment it = TestDeployment.openWithoutCheckpoints(data);
+        var homes =
+            new TransactionHomes(it.deployment(), new AllocateProducerId(it.deployment()))) {
+      DataGroup group = it.deployment().clusters().getFirst().dataGroup(written);
+      Callable<Optional<List<Long>>> open =
+          () ->
+              group
+                  .ledHere()
+                  .map(
+                      led ->
+                          led.transactions().open().all().stream()
+                              .map(one -> one.producer().producerId())
+                              .toList());
+      await().atMost(Duration.ofSeconds(30)).until(open, Optional.of(List.of(1L, 2L))::equals);
+      homes.start();
+      await()
+          .atMost(Duration.ofSeconds(30))
+          .during(Duration.ofMillis(500))
+          .until(open, Optional.of(List.of(1L))::equals);
+    }
+  }
+
+  private static void beginTransaction(
+      ServingCluster cluster, String name, long producerId, int written) {
+    DataGroup home = GroupCoordinators.dataGroupOf(cluster, name);
+    ProducerKey producer = new ProducerKey(producerId, (short) 0);
+    applied(
+        home,
+        new TakeStep(name, new Enter(Optional.empty(), 3_600_000), OptionalLong.of(producerId)));
+    var joined =
+        (Outcome.Ruled)
+            applied(
+                home,
+                new TakeStep(
+                    name,
+                    new JoinGroups(producer, new TreeSet<>(Set.of(written)), true),
+                    OptionalLong.empty()));
+    var offsets = new HeldOffsets("g", new TreeSet<>(), DataEntry.encode(List.of()));
+    applied(
+        cluster.dataGroup(written),
+        new HoldOffsets(producer, joined.id().orElseThrow().number(), offsets));
+  }
+
+  private static Outcome applied(DataGroup group, TransactionChange change) {
+    return await()
+        .until(() -> group.submit(change), outcome -> !(outcome instanceof Outcome.NotAppended));
+  }
+
   /** Polls until there is something to answer. */
   private static PollResult next(Consuming it, Poll poll) {
     return await()
@@ -123,18 +203,18 @@ class RecoveredPartitionTest {
   }
 
   /** All brokers crash, and all journals are damaged at the same event. */
-  private void loseTheEnd(Consuming it) throws IOException {
+  private void loseTheEnd(Consuming it, String first, String last) throws IOException {
     for (int broker = 1; broker <= BROKERS; broker++) {
       int follower = broker;
       await()
           .ignoreExceptions() // files may get another name while they are looked at
-          .until(() -> journalWith(follower, "event-" + (EVENTS - 1)).isPresent());
+          .until(() -> journalWith(follower, last).isPresent());
     }
     for (int broker = 1; broker <= BROKERS; broker++) {
       value(new Clusters(it.deployment.deployment()).stopBroker("c1", broker, StopMode.CRASH));
     }
     for (int broker = 1; broker <= BROKERS; broker++) {
-      damageJournal(broker, "event-" + DAMAGED);
+      damageJournal(broker, first);
     }
   }
 

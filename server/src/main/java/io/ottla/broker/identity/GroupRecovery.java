@@ -175,6 +175,9 @@ public final class GroupRecovery {
               + " set-aside-<id>-<name>. Consumers and producers may have to register again.");
     } else {
       lines.add("At most these partitions lose events: " + String.join(", ", partitions) + ".");
+      lines.add(
+          "A transaction may be left in part, if this group has decided it or has some of its"
+              + " events.");
     }
     return lines;
   }

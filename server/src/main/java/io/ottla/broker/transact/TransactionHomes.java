@@ -10,7 +10,9 @@ import io.ottla.broker.store.StoreTransactions;
 import io.ottla.loop.RecurringTask;
 import io.ottla.replication.group.ReplicationGroup.Leadership;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -24,6 +26,9 @@ public final class TransactionHomes implements AutoCloseable {
   private final TransactionCounts counts = new TransactionCounts();
   private final Map<HomeKey, TransactionHome> homes = new ConcurrentHashMap<>();
   private final RecurringTask timer;
+
+  /** The clusters that were searched for orphans since they were opened. Only the timer uses it. */
+  private final Set<ServingCluster> searched = new HashSet<>();
 
   private record HomeKey(ServingCluster cluster, int group) {}
 
@@ -57,7 +62,11 @@ public final class TransactionHomes implements AutoCloseable {
 
   private void tick() {
     homes.keySet().removeIf(key -> !directory.clusters().contains(key.cluster()));
+    searched.retainAll(directory.clusters());
     for (ServingCluster cluster : directory.clusters()) {
+      if (!searched.contains(cluster) && new OrphanedTransactions(cluster, this).abortAll()) {
+        searched.add(cluster);
+      }
       for (DataGroup group : cluster.dataGroups()) {
         StoreTransactions state = group.ledHere().map(LedReplica::transactions).orElse(null);
         if (state != null

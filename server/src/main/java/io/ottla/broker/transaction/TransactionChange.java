@@ -61,8 +61,8 @@ public sealed interface TransactionChange {
       implements TransactionChange {}
 
   /**
-   * Ends the transaction of this number in a group that has joined it. Only a promise has this
-   * change.
+   * Ends the transaction of this number in a group that has joined it. It comes in a promise,
+   * unless a recovery has lost that.
    */
   record EndTransaction(long producerId, long number, boolean commits)
       implements TransactionChange {}
