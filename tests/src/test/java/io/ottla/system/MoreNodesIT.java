@@ -8,6 +8,7 @@ import io.ottla.testkit.LoadPause;
 import io.ottla.testkit.LocalNodes;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
+import java.io.InputStream;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -147,6 +148,60 @@ class MoreNodesIT {
       splitting.get();
       awaitBalance(load, 3);
       finish(load);
+    }
+  }
+
+  /** The first cell is left on node 1 only, and the second one on node 2 only. */
+  @Test
+  void theLastBrokersOfAllCellsGoOnInOneServer() throws Exception {
+    nodes = LocalNodes.start(List.of(command(1), command(2), command(3)), LONG);
+    long eventsEach;
+    try (Api api = new Api(nodes.node(1).url(), LONG)) {
+      api.post("/cluster", Api.object().put("name", "c1")).expect(201);
+      eventsEach = fill(api, 6, 6_000_000);
+      Awaitility.await()
+          .atMost(LONG)
+          .until(
+              () -> api.patch("/cluster/c1", Api.object().put("num_brokers", 6)).status() == 200);
+      Awaitility.await()
+          .atMost(LONG)
+          .untilAsserted(
+              () ->
+                  assertThat(api.get("/node").body().findValuesAsString("whole"))
+                      .hasSize(6)
+                      .containsOnly("true"));
+    }
+    nodes.close();
+    TestServer left = new TestServer(directory.resolve("node-1"));
+    Files.move(left.dataDirectory().resolve("c1/broker-4"), directory.resolve("lost"));
+
+    for (String step :
+        List.of(
+            "--alone",
+            "--log-directory=c1 --broker=5 --adopt=../node-2/data/c1/broker-5",
+            "--cluster=c1 --all-groups --from-broker=1",
+            "--cluster=c1 --all-groups --from-broker=5")) {
+      TestServer.Ended ended = left.recover(("--data-dir=data --execute " + step).split(" ", -1));
+      assertThat(ended.exitCode()).as(ended.printed()).isZero();
+    }
+
+    try (ServerProcess alone = left.start();
+        Api api = new Api(alone.url(), LONG)) {
+      TestServer.awaitReady(alone, api);
+      for (int partition = 0; partition < 6; partition++) {
+        api.post(
+                "/events",
+                Api.object()
+                    .put("topic", "large")
+                    .put("partition", partition)
+                    .put("value", eventsEach + FILLER))
+            .expect(201);
+        assertThat(read(api, partition)).isEqualTo(eventsEach + 1);
+      }
+      try (InputStream backup = alone.url().resolve("/cluster/c1/backup").toURL().openStream()) {
+        api.post("/restore?topics=large&as=again", "application/x-tar", backup.readAllBytes())
+            .expect(201);
+      }
     }
   }
 

@@ -15,6 +15,7 @@ import io.ottla.broker.layout.ClusterLayout;
 import io.ottla.broker.layout.DeploymentLock;
 import io.ottla.broker.store.PartitionDirectories;
 import io.ottla.disk.Disk;
+import io.ottla.metadata.ClusterIdentity;
 import io.ottla.replication.group.GroupSpec;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -147,9 +148,10 @@ public final class RecoverDeployment implements AutoCloseable {
   }
 
   /**
-   * Recovers, one after the other, all groups for which the next start would find no leader. A
-   * recovery that was begun is finished first, since the other groups cannot be judged before.
-   * After an interruption, this method may be called again.
+   * Recovers, one after the other, all groups for which the next start would find no leader. With
+   * several cells, it looks only at the broker's cell. A recovery that was begun is finished first,
+   * since the other groups cannot be judged before. After an interruption, this method may be
+   * called again.
    *
    * @return lines for a person, or a refusal if some group needs a recovery that is impossible. The
    *     other groups are then still recovered if {@code execute} is true
@@ -173,9 +175,8 @@ public final class RecoverDeployment implements AutoCloseable {
       lines.addAll(done);
     }
     boolean allCan = true;
-    int groups = ClusterLayout.groups(found.get().identity()).size();
-    for (int group = 0; group < groups; group++) {
-      switch (recoverIfNeeded(cluster, group, from, execute)) {
+    for (GroupSpec group : groupsAround(found.get().identity(), from)) {
+      switch (recoverIfNeeded(cluster, group.number(), from, execute)) {
         case Answer.Ok<List<String>>(List<String> done) -> lines.addAll(done);
         case Answer.Refused<List<String>>(Refusal refusal) -> {
           allCan = false;
@@ -210,7 +211,8 @@ public final class RecoverDeployment implements AutoCloseable {
         "It becomes that of a server which is alone, and which starts without --peer and --join."
             + " Never start the other nodes again with their data.");
     lines.add(
-        "Each cluster needs --all-groups, too, so that this node's data become all replicas.");
+        "Each cell of each cluster needs --all-groups, too, so that this node's data become all"
+            + " replicas.");
     if (execute) {
       Path left = first.resolve(".left-" + wallClock.millis());
       disk.createDirectories(left);
@@ -220,6 +222,13 @@ public final class RecoverDeployment implements AutoCloseable {
       lines.add("Nothing was changed; with --execute it is done.");
     }
     return Answer.ok(lines);
+  }
+
+  private static List<GroupSpec> groupsAround(ClusterIdentity cluster, int broker) {
+    List<GroupSpec> all = ClusterLayout.groups(cluster);
+    List<GroupSpec> own =
+        all.stream().filter(group -> group.memberBrokerIds().contains(broker)).toList();
+    return cluster.inCells() && !own.isEmpty() ? own : all;
   }
 
   private Answer<List<String>> recoverIfNeeded(String cluster, int group, int from, boolean execute)
