@@ -254,6 +254,24 @@ class NodesIT {
   }
 
   @Test
+  void anAnswerThatWasPassedOnNamesTheShortWay() {
+    Awaitility.await()
+        .atMost(LONG)
+        .untilAsserted(
+            () -> {
+              List<String> named = new ArrayList<>();
+              for (ServerProcess node : nodes.all()) {
+                var answer =
+                    node.url().resolve("/events?group=g&topic=" + TOPIC).toURL().openConnection();
+                named.add(answer.getHeaderField("Ottla-Node"));
+              }
+              assertThat(named).containsNull();
+              String direct = nodes.all().get(named.indexOf(null)).url().toString();
+              assertThat(named).containsExactlyInAnyOrder(null, direct, direct);
+            });
+  }
+
+  @Test
   void theOnlyNodeThatIsLeftGoesOnAlone() throws Exception {
     try (Api api = api(1)) {
       Writers writers = Writers.start(api, TOPIC, history, counter);

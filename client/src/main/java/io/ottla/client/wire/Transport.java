@@ -54,6 +54,7 @@ import org.jspecify.annotations.Nullable;
 public final class Transport implements AutoCloseable {
 
   private static final Duration CLOSE_TIMEOUT = Duration.ofMillis(500);
+  private static final Duration WARY = Duration.ofMinutes(1);
 
   /** The punctuation at the end of some of Java's own messages. */
   private static final Pattern END_OF_SENTENCE = Pattern.compile("[.?!]+$");
@@ -78,6 +79,11 @@ public final class Transport implements AutoCloseable {
 
   /** True if the patient client has reached the current node, and so has a connection to it. */
   private volatile boolean isPatient;
+
+  /**
+   * Until then, no short way is taken. It may lead back to a node that only other nodes can reach.
+   */
+  private volatile long waryUntilNanos = System.nanoTime();
 
   /**
    * Creates a transport to a server. The path of the server's URL, if it has one, stands before the
@@ -243,6 +249,8 @@ public final class Transport implements AutoCloseable {
         isPatient = client.equals(patient);
         if (response.statusCode() == 503) {
           moveOnFrom(node);
+        } else {
+          response.headers().firstValue("Ottla-Node").ifPresent(url -> follow(node, url));
         }
         return response;
       } catch (RejectedExecutionException e) {
@@ -262,8 +270,21 @@ public final class Transport implements AutoCloseable {
     }
   }
 
+  /**
+   * Lets the next request go to the node that has answered, if it is a given one. No other address
+   * gets the credentials.
+   */
+  private void follow(int node, String url) {
+    if (urls.contains(url)
+        && System.nanoTime() - waryUntilNanos >= 0
+        && current.compareAndSet(node, urls.indexOf(url))) {
+      isPatient = false;
+    }
+  }
+
   /** Lets the next request go to the next node, unless another thread has seen to it already. */
   private void moveOnFrom(int node) {
+    waryUntilNanos = System.nanoTime() + WARY.toNanos();
     if (current.compareAndSet(node, (node + 1) % urls.size())) {
       isPatient = false;
     }

@@ -86,6 +86,27 @@ class OttlaAdminTest {
   }
 
   @Test
+  void theShortWayIsTakenOnlyToAGivenNodeAndNotAfterAFailure() throws IOException {
+    try (FakeServer other = FakeServer.start();
+        OttlaAdmin one = new OttlaAdmin(server.url().toString());
+        OttlaAdmin both = new OttlaAdmin(server.url() + "," + other.url())) {
+      server.answer(
+          "GET /cluster", 200, "{\"clusters\":[]}", Map.of("Ottla-Node", other.url().toString()));
+      other.answer("POST /cluster", 503, "{\"code\":\"not_committed\",\"detail\":\"?\"}");
+
+      one.listClusters();
+      one.listClusters();
+      both.listClusters();
+      assertThatThrownBy(() -> both.createCluster("c1", Settings.NONE))
+          .isInstanceOf(OttlaException.class);
+      both.listClusters();
+      both.listClusters();
+
+      assertThat(other.requests()).containsExactly("POST /cluster");
+    }
+  }
+
+  @Test
   void nodesAreListed() {
     String node =
         "{\"id\":2,\"url\":\"http://h:8080\",\"state\":\"up\",\"leading\":true,"

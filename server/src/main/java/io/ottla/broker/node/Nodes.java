@@ -365,6 +365,11 @@ public final class Nodes implements AutoCloseable {
    */
   public record NodeState(int id, String url, boolean isUp, boolean isLeading) {}
 
+  /** Returns where clients reach a node; empty while it does not answer. */
+  public Optional<String> urlOf(int node) {
+    return watch.member(node).map(NodeWord::url);
+  }
+
   /** Returns the state of each node. */
   public List<NodeState> states() {
     OptionalInt leading = leadingNode();
@@ -403,7 +408,7 @@ public final class Nodes implements AutoCloseable {
 
   /** Returns where clients reach a node; empty while it does not answer. */
   public Optional<NodeAddress> addressOf(int node) {
-    return watch.member(node).map(word -> NodeAddress.ofUrl(word.url()));
+    return urlOf(node).map(NodeAddress::ofUrl);
   }
 
   /** Connects a cluster's brokers on other nodes with those here, until {@link #disconnect}. */

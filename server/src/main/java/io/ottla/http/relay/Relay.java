@@ -143,6 +143,7 @@ public final class Relay implements AutoCloseable {
           Optional<CopiedAnswer> answer = exchange(head, body, kept, upstream);
           if (answer.isPresent()) {
             counts.answered(startNanos);
+            nodes.urlOf(upstream.node()).ifPresent(answer.get()::nameNode);
             return copy(answer.get(), head, body, client, upstream);
           }
         }

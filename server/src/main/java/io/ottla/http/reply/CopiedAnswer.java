@@ -24,9 +24,10 @@ public final class CopiedAnswer {
   private static final int PIECE_BYTES = 16 * 1024;
   private static final int NO_CONTENT = 204;
   private static final int STATUS_AT = 9;
+  private static final String NODE = "\r\nOttla-Node: ";
 
   private final InputStream from;
-  private final byte[] head;
+  private byte[] head;
   private final int status;
   private final boolean isNotLeading;
   private boolean closes;
@@ -78,6 +79,14 @@ public final class CopiedAnswer {
   /** Returns whether the node has done nothing, as another one leads the deployment. */
   public boolean isNotLeading() {
     return isNotLeading;
+  }
+
+  /** Tells the client the short way, by the header {@code Ottla-Node}. */
+  public void nameNode(String url) {
+    String text = new String(head, ISO_8859_1);
+    if (!text.contains(NODE)) { // the request may have been passed on twice
+      head = (text.stripTrailing() + NODE + url + "\r\n\r\n").getBytes(ISO_8859_1);
+    }
   }
 
   /**

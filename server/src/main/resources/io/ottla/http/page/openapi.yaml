@@ -1115,6 +1115,9 @@ paths:
             Ottla-Leader:
               description: 'Lines of a partition: `false` if the server could not ask a leader, so that newer events may be missing'
               schema: {type: boolean}
+            Ottla-Node:
+              description: The URL of the node that has answered, if the request was passed on
+              schema: {type: string}
             Ottla-Consumer-Id:
               description: 'Lines or a stream of a consumer: its id'
               schema: {type: integer, format: int64}
