@@ -70,7 +70,8 @@
     <!-- Flags that every JVM running Ottla needs; `./ottla` passes the same. -->
     <jvm.flags>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</jvm.flags>
     <!-- Loading and compiling classes cause no full collection. Only Linux knows the flag for huge pages. `.mvn/jvm.config` is alike. -->
-    <test.memory.flags>-XX:MetaspaceSize=128m -XX:ReservedCodeCacheSize=240m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</test.memory.flags>
+    <!-- Java's counters stay out of a mapped file, which lets a busy disk stop all threads. -->
+    <test.memory.flags>-XX:+PerfDisableSharedMem -XX:MetaspaceSize=128m -XX:ReservedCodeCacheSize=240m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</test.memory.flags>
     <!-- Tests' JVMs live for minutes at most: the quick compiler leaves the processors to the tests. -->
     <test.jvm.flags>${jvm.flags} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms768m -Xmx768m ${test.memory.flags} -Dottla.full=${ottla.full}</test.jvm.flags>
     <ottla.full>false</ottla.full>

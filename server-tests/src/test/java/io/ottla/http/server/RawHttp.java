@@ -138,6 +138,9 @@ final class RawHttp implements AutoCloseable {
         closed = length < 0;
         if (!closed) {
           read.write(buffer, 0, length);
+        }
+        // Each look copies all that was read, so a long answer is looked at only when it pauses.
+        if (!closed && in.available() == 0) {
           String text = read.toString(ISO_8859_1);
           boolean isToClose = awaitsClose && text.contains("\r\nConnection: close\r\n");
           boolean enough = wholeAnswers(text) >= count && !isToClose;
