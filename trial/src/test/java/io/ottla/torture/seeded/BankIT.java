@@ -448,7 +448,9 @@ class BankIT {
                 throw e;
               }
             });
-    Thread.ofPlatform().daemon().start(task);
+    Thread thread = Thread.ofPlatform().daemon().start(task);
+    // No client may outlive the network, whose addresses then lead elsewhere.
+    opened.add(() -> thread.join(LONG));
     return task;
   }
 }
