@@ -43,4 +43,22 @@ class DirectoryCopyTest {
       assertThat(Files.mismatch(from.resolve(name), to.resolve(name))).as(name).isEqualTo(-1);
     }
   }
+
+  @Test
+  void journalsThatGoWhileTheLogsAreCopiedAreNotFetched(@TempDir Path from, @TempDir Path to)
+      throws IOException {
+    Path journal =
+        Files.write(Files.createDirectory(from.resolve("raft")).resolve("old"), new byte[100]);
+    Files.write(Files.createDirectory(from.resolve("topics")).resolve("segment"), new byte[10]);
+
+    long fetchedBytes =
+        new DirectoryCopy(new SystemDisk(), to)
+            .pass(
+                new LeavingBroker(new SystemDisk(), from),
+                1,
+                false,
+                (_, _, _) -> Files.deleteIfExists(journal));
+
+    assertThat(fetchedBytes).isEqualTo(10);
+  }
 }

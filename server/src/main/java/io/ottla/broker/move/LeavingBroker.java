@@ -2,10 +2,12 @@ package io.ottla.broker.move;
 
 import io.ottla.broker.space.Ballast;
 import io.ottla.disk.Disk;
+import io.ottla.replication.group.ReplicaFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -48,7 +50,9 @@ final class LeavingBroker implements BrokerOffer {
     OfferedFiles all = lists.get(list);
     if (all == null) {
       all = new OfferedFiles(disk);
-      for (Path child : disk.list(directory)) {
+      // The journals come last, as most of their files are gone by the end of a long pass.
+      Comparator<Path> order = Comparator.comparing(ReplicaFiles.raft(directory)::equals);
+      for (Path child : disk.list(directory).stream().sorted(order).toList()) {
         if (OF_NODE.stream().noneMatch(child.getFileName().toString()::startsWith)) {
           all.addTree(child, child.getFileName());
         }

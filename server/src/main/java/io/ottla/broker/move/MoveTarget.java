@@ -41,7 +41,7 @@ final class MoveTarget {
       Pattern.compile("broker-(\\d+)\\.(arriving|arrived)-(\\d{1,18})");
 
   /**
-   * With its hand-over, a large move then averages 64 MiB/s. A quarter of a gigabit line stays
+   * More than the goal of 64 MiB/s, as hand-overs take time too. A quarter of a gigabit line stays
    * free.
    */
   private static final long BYTES_PER_SECOND = 80L << 20;
