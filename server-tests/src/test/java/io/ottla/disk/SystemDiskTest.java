@@ -2,9 +2,11 @@ package io.ottla.disk;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -12,6 +14,8 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class SystemDiskTest {
@@ -124,5 +128,17 @@ class SystemDiskTest {
     assertThat(disk.readAll(path)).containsExactly(4);
     assertThat(disk.list(temp)).containsExactly(path);
     assertThat(disk.sizeBytes(path)).isEqualTo(1);
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void reservedBlocksAreNoPartOfTheCapacity(@TempDir Path place) throws IOException {
+    Process df = new ProcessBuilder("df", "-Pk", place.toString()).start();
+    String[] row =
+        df.inputReader(StandardCharsets.UTF_8).lines().toList().getLast().split(" +", -1);
+    long usedAndAvailableBytes = (Long.parseLong(row[2]) + Long.parseLong(row[3])) * 1024;
+
+    assertThat(new SystemDisk().space(place).capacityBytes())
+        .isCloseTo(usedAndAvailableBytes, withinPercentage(3));
   }
 }

@@ -179,7 +179,10 @@ public final class SystemDisk implements Disk {
     if (totalBytes == 0) {
       throw new IOException("room cannot be found out: directory=" + directory);
     }
-    return new DiskSpace(directory.toFile().getUsableSpace(), totalBytes);
+    return new DiskSpace(
+        directory.toFile().getUsableSpace(),
+        totalBytes,
+        totalBytes - directory.toFile().getFreeSpace());
   }
 
   private record ChannelFile(FileChannel channel, Histogram forceTimes) implements DiskFile {

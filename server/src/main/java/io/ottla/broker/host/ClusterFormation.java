@@ -391,7 +391,7 @@ final class ClusterFormation {
     int cell = ClusterLayout.CELL_BROKERS;
     return new NodeRoom(
         zone,
-        fullest.totalBytes(),
+        fullest.capacityBytes(),
         fullest.usableBytes(),
         Math.min(
             config.settings().memory().brokers() / cell,

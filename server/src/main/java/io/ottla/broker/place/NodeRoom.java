@@ -4,7 +4,8 @@ package io.ottla.broker.place;
  * What a node offers to brokers. Immutable.
  *
  * @param zone nodes of one zone may fail together
- * @param totalBytes the size of its fullest disk, and {@code usableBytes} what is free there
+ * @param totalBytes the size of its fullest disk without reserved blocks, and {@code usableBytes}
+ *     what is free there
  * @param mostBrokers the brokers for which it has memory
  */
 public record NodeRoom(String zone, long totalBytes, long usableBytes, int mostBrokers) {
