@@ -2,8 +2,11 @@ package io.ottla.replication.model;
 
 import io.ottla.replication.model.Replica.Copy;
 import io.ottla.replication.model.Replica.Role;
+import io.ottla.testkit.Explorer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -18,9 +21,10 @@ import java.util.Set;
  * ends and starts again forgets that it led; any leader here may also act like a follower. A
  * replica that hears a newer term refuses older ones; any replica here may also ignore older ones.
  */
-final class RecoveryModel {
+final class RecoveryModel implements Explorer.Model<Group> {
   private final Set<Condition> conditions;
   private final Bounds bounds;
+  private final Map<Replica, Replica> seenReplicas = new HashMap<>();
 
   /**
    * The bounds of what is explored.
@@ -42,7 +46,7 @@ final class RecoveryModel {
   }
 
   /** One step, with the processes that take it, from 1. */
-  record Step(String name, int by, int with, Group after) {
+  record Step(String name, int by, int with, Group after) implements Explorer.Transition<Group> {
     @Override
     public String toString() {
       return name + " " + by + (with == 0 ? "" : " " + with) + "\n      " + after;
@@ -58,11 +62,23 @@ final class RecoveryModel {
     return conditions.contains(condition);
   }
 
-  Group start() {
+  @Override
+  public boolean isBroken(Group state) {
+    return !state.broken().isEmpty();
+  }
+
+  @Override
+  public Group shared(Group state) {
+    return state.with(seenReplicas);
+  }
+
+  @Override
+  public Group start() {
     return Group.fresh(bounds.terms());
   }
 
-  List<Step> steps(Group now) {
+  @Override
+  public List<Step> steps(Group now) {
     List<Step> steps = new ArrayList<>();
     for (int one = 0; one < now.replicas().size(); one++) {
       stand(now, one, steps);

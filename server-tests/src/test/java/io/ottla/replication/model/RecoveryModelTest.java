@@ -2,9 +2,10 @@ package io.ottla.replication.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.replication.model.Explorer.Found;
 import io.ottla.replication.model.RecoveryModel.Bounds;
 import io.ottla.replication.model.RecoveryModel.Loss;
+import io.ottla.testkit.Explorer;
+import io.ottla.testkit.Explorer.Found;
 import java.util.EnumSet;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
