@@ -36,6 +36,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -48,12 +49,14 @@ import tools.jackson.databind.node.ObjectNode;
 /**
  * Each transfer becomes one debit and one credit, by three kinds of clerks: consumers over HTTP,
  * workers of a queue, and Kafka's clients. Meanwhile the nodes suffer all {@link NodeFaults},
- * answers are cut, and the cell splits. {@code -Dottla.bank.seconds} says for how long.
+ * answers are cut, a forger is aborted, and the cell splits. {@code -Dottla.bank.seconds} says for
+ * how long.
  */
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 class BankIT {
   private static final Duration LONG = Duration.ofMinutes(3);
   private static final List<String> BOOKS = List.of("debits", "credits");
+  private static final int PARTITIONS = 6;
   private static final int KAFKA_PORT = 9092;
 
   private final long seed = Long.getLong("ottla.seed", System.nanoTime());
@@ -72,6 +75,10 @@ class BankIT {
 
   private interface Asking {
     Api.Reply of(Api api) throws IOException, InterruptedException;
+  }
+
+  private void open(SeededBug bug) throws Exception {
+    open(List.of("-javaagent:%s=%s,".formatted(SeededBugsIT.agentJar(directory), bug)));
   }
 
   private void open(List<String> jvmOptions) throws Exception {
@@ -93,7 +100,8 @@ class BankIT {
       api.post("/cluster", Api.object().put("name", "c1").put("kafka_port", KAFKA_PORT))
           .expect(201);
       for (String topic : List.of("transfers", "debits", "credits")) {
-        api.post("/topic", Api.object().put("name", topic).put("partitions", 6)).expect(201);
+        api.post("/topic", Api.object().put("name", topic).put("partitions", PARTITIONS))
+            .expect(201);
       }
       api.post(
               "/queue",
@@ -145,6 +153,7 @@ class BankIT {
             begin(this::consume),
             begin(this::work),
             begin(this::work),
+            begin(this::forgeNowAndThen),
             begin(() -> copy("a")),
             begin(() -> copy("b")));
     await().atMost(LONG).until(() -> happened.containsKey("kafka commit"));
@@ -194,10 +203,7 @@ class BankIT {
 
   @Test
   void theBooksConvictAForgottenPromise() throws Exception {
-    open(
-        List.of(
-            "-javaagent:%s=%s,"
-                .formatted(SeededBugsIT.agentJar(directory), SeededBug.PROMISE_FORGOTTEN)));
+    open(SeededBug.PROMISE_FORGOTTEN);
     var _ = List.of(begin(this::feed), begin(this::consume), begin(this::work));
     for (int kills = 0;
         imbalance("debits", 0).values().stream().allMatch(count -> count == 1);
@@ -220,13 +226,63 @@ class BankIT {
     }
   }
 
+  @Test
+  void theBooksConvictAnIgnoredFence() throws Exception {
+    open(SeededBug.FENCE_IGNORED);
+
+    assertThat(forgeriesHideABooking()).isTrue();
+  }
+
+  @Test
+  void theFenceKeepsTheBooksReadable() throws Exception {
+    open(List.of());
+
+    assertThat(forgeriesHideABooking()).isFalse();
+  }
+
+  /**
+   * A late write that passes opens a transaction which nobody ends. No reader gets what is booked
+   * behind it.
+   */
+  private boolean forgeriesHideABooking() throws Exception {
+    int booked = 0;
+    for (int forgery = 0; forgery < 30; forgery++) {
+      forge();
+      for (int partition = 0; partition < PARTITIONS; partition++) {
+        var booking =
+            Api.object()
+                .put("topic", "debits")
+                .put("partition", partition)
+                .put("id", "" + booked++)
+                .put("value", "honest");
+        assertThat(ask(api -> api.post("/events", booking)).status()).isIn(200, 201);
+      }
+      await()
+          .atMost(LONG)
+          .until(
+              () ->
+                  ask(api -> api.get("/transaction"))
+                      .expect(200)
+                      .required("transactions")
+                      .isEmpty());
+      try {
+        await()
+            .atMost(Duration.ofSeconds(20))
+            .until(() -> imbalance("debits", 0), Map.of("honest", booked)::equals);
+      } catch (ConditionTimeoutException e) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** Returns the bookings that are missing or too many. */
   private Map<String, Integer> imbalance(String book, int transfers) throws Exception {
     Map<String, Integer> sums = new TreeMap<>();
     IntStream.range(0, transfers)
         .forEach(n -> Stream.of("http", "queue", "kafka").forEach(kind -> sums.put(kind + n, -1)));
     try (Api api = new Api(nodes.getFirst().url())) {
-      for (int partition = 0; partition < 6; partition++) {
+      for (int partition = 0; partition < PARTITIONS; partition++) {
         JsonNode read = Api.object();
         do {
           read =
@@ -337,28 +393,73 @@ class BankIT {
     return reply.status() < 300 || outcome.equals("already_committed");
   }
 
+  private String servers() {
+    return nodes.stream()
+        .map(node -> node.url().getHost() + ":" + (KAFKA_PORT + node.id() - 1))
+        .collect(Collectors.joining(","));
+  }
+
+  private KafkaProducer<String, String> producer(String id) {
+    return new KafkaProducer<>(
+        Map.of(
+            "bootstrap.servers",
+            servers(),
+            "transactional.id",
+            id,
+            "transaction.timeout.ms",
+            10_000,
+            "linger.ms",
+            0),
+        new StringSerializer(),
+        new StringSerializer());
+  }
+
+  private int forgeNowAndThen() throws Exception {
+    while (!isFed) {
+      forge();
+      pause(20_000);
+    }
+    return 0;
+  }
+
+  /**
+   * Writes debits that are never committed, and goes on while an operator aborts them. So some come
+   * after the end.
+   */
+  private void forge() throws Exception {
+    var producer = producer("forger");
+    try {
+      producer.initTransactions();
+      producer.beginTransaction();
+      forge(producer);
+      producer.flush();
+      var abort = begin(() -> ask(api -> api.delete("/transaction/forger")).status());
+      note("forgery");
+      while (!abort.isDone()) {
+        forge(producer);
+        pause(3);
+      }
+    } catch (KafkaException | IllegalStateException e) {
+      note("forger stopped");
+    } finally {
+      producer.close(Duration.ZERO);
+    }
+  }
+
+  private static void forge(KafkaProducer<String, String> producer) {
+    for (int partition = 0; partition < PARTITIONS; partition++) {
+      var _ = producer.send(new ProducerRecord<>("debits", partition, null, "\"forged\""));
+    }
+  }
+
   private int copy(String id) {
-    String servers =
-        nodes.stream()
-            .map(node -> node.url().getHost() + ":" + (KAFKA_PORT + node.id() - 1))
-            .collect(Collectors.joining(","));
     while (!isOver) {
-      var producer =
-          new KafkaProducer<>(
-              Map.of(
-                  "bootstrap.servers",
-                  servers,
-                  "transactional.id",
-                  id,
-                  "transaction.timeout.ms",
-                  10_000),
-              new StringSerializer(),
-              new StringSerializer());
+      var producer = producer(id);
       try (var consumer =
           new KafkaConsumer<>(
               Map.of(
                   "bootstrap.servers",
-                  servers,
+                  servers(),
                   "group.id",
                   "kafka",
                   "enable.auto.commit",
