@@ -12,6 +12,8 @@ import java.util.Map;
  * One producer that sends as fast as it can, with the processor time and the memory that it costs.
  */
 final class FullSpeed implements RaceScenario {
+  static final String RATE = "records/s";
+
   private static final long FIRST_RUN_BYTES = 20_000_000;
 
   private final String name;
@@ -33,9 +35,6 @@ final class FullSpeed implements RaceScenario {
   @Override
   public Map<String, Double> run(Track track, Entrant entrant)
       throws IOException, InterruptedException {
-    if (load.transacts() && entrant == Entrant.OTTLA_HTTP) {
-      return Map.of();
-    }
     String topic = track.topic(entrant, name, partitions);
     Double before = lastPerSecond.get(entrant);
     long records =
@@ -47,7 +46,7 @@ final class FullSpeed implements RaceScenario {
     lastPerSecond.put(entrant, result.perSecond());
 
     Map<String, Double> figures = new LinkedHashMap<>();
-    figures.put("records/s", result.perSecond());
+    figures.put(RATE, result.perSecond());
     figures.put("MB/s", result.megabytesPerSecond());
     figures.put("p50 ms", result.p50Ms());
     figures.put("p99 ms", result.p99Ms());

@@ -87,7 +87,7 @@ public final class RaceBench implements Callable<Integer> {
     return List.of(
         new FullSpeed("produce-100", Produce.letters(100), 3),
         new FullSpeed("produce-200", Produce.letters(200), 3),
-        new FullSpeed("transactions", new Produce(200, null, -1, 5, 0, true), 3),
+        new TransactionRace("transactions", 200),
         new FullSpeed("produce-1000", Produce.letters(1_000), 3),
         new FullSpeed("produce-json", new Produce(lineBytes, lines, -1, 5, 0), 3),
         new FullSpeed("partitions-30", Produce.letters(200), 30),
