@@ -28,12 +28,14 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /** Deployments of more than three processes. */
 @Timeout(900)
+@Isolated("it measures how long something takes")
 class MoreNodesIT {
 
   private static final String FILLER = "x".repeat(500_000);
