@@ -56,6 +56,7 @@ class KafkaToolsIT {
           "AddOffsetsToTxn",
           "EndTxn",
           "TxnOffsetCommit",
+          "DescribeProducers",
           "DescribeTransactions",
           "ListTransactions",
           "OffsetForLeaderEpoch",

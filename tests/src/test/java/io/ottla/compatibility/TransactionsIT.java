@@ -130,6 +130,21 @@ class TransactionsIT {
                 .map(Integer::valueOf)
                 .toList())
         .isEqualTo(input);
+    assertThat(rowsOf("describe-producers --topic out --partition 0"))
+        .singleElement()
+        .asString()
+        .endsWith("None");
+    assertThat(rowsOf("find-hanging --topic out --max-transaction-timeout 0")).isEmpty();
+  }
+
+  /** Returns the table of {@code kafka-transactions.sh} without its head. */
+  private List<String> rowsOf(String command) throws Exception {
+    return Judge.kafkaTool("4.4.0", "TransactionsCommand")
+        .run(("--bootstrap-server " + cluster.bootstrapServers() + " " + command).split(" "))
+        .lines()
+        .skip(1)
+        .map(String::strip)
+        .toList();
   }
 
   private void killServer() throws Exception {

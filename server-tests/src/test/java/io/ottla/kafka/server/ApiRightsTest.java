@@ -37,6 +37,7 @@ import org.apache.kafka.common.message.DeleteShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.DescribeProducersRequestData;
 import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
 import org.apache.kafka.common.message.DescribeTransactionsRequestData;
@@ -179,10 +180,18 @@ class ApiRightsTest {
             .setName(TOPIC)
             .setPartitions(
                 List.of(new TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition()));
+    var producers = new DescribeProducersRequestData();
+    producers
+        .topics()
+        .add(
+            new DescribeProducersRequestData.TopicRequest()
+                .setName(TOPIC)
+                .setPartitionIndexes(List.of(0)));
     return List.of(
         Row.ofTopic(ApiKeys.ADD_PARTITIONS_TO_TXN, 3, partitions),
         Row.ofAll(ApiKeys.ADD_OFFSETS_TO_TXN, 4),
         Row.ofAll(ApiKeys.END_TXN, 5),
+        Row.ofTopic(ApiKeys.DESCRIBE_PRODUCERS, 0, producers),
         Row.ofAll(ApiKeys.LIST_TRANSACTIONS, 1),
         Row.ofGroup(
             ApiKeys.TXN_OFFSET_COMMIT,

@@ -2,20 +2,26 @@ package io.ottla.broker.fetch;
 
 import io.ottla.broker.fetch.Absence.AbsenceReason;
 import io.ottla.broker.fetch.LedPartitions.PartitionLead;
+import io.ottla.broker.sequence.KafkaProducers.LastWrite;
 import io.ottla.broker.serve.ServingCluster;
 import io.ottla.broker.serve.TopicDirectory;
+import io.ottla.broker.store.LedReplica;
 import io.ottla.broker.store.OffsetLookup;
+import io.ottla.broker.store.PartitionId;
 import io.ottla.broker.store.PartitionReader;
 import io.ottla.broker.store.PartitionReader.Range;
+import io.ottla.broker.transaction.OpenTransactions.FirstWrite;
 import io.ottla.log.batch.CorruptBatchException;
 import io.ottla.log.segment.EpochHistory;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
- * Finds offsets by time, and the ends of leaders' epochs. One broker is asked, and answers only for
- * the partitions that it leads. Thread-safe.
+ * Finds offsets by time, the beginnings of open transactions, and the ends of leaders' epochs. One
+ * broker is asked, and answers only for the partitions that it leads. Thread-safe.
  */
 public final class FindOffsets {
   private final TopicDirectory directory;
@@ -92,6 +98,35 @@ public final class FindOffsets {
     } catch (IOException e) {
       return notNow();
     }
+  }
+
+  /** A Kafka producer of a partition, and the first offset of its open transaction there. */
+  public record ActiveProducer(LastWrite last, OptionalLong openOffset) {}
+
+  /** The producers of a partition; none if the broker does not answer for it. */
+  public record FoundProducers(Optional<Absence> absence, List<ActiveProducer> producers) {}
+
+  /** Finds where Kafka's producers stand in a partition that the broker leads. */
+  public FoundProducers producers(ServingCluster cluster, int brokerId, AskedPartition asked) {
+    return switch (new LedPartitions(cluster, brokerId, directory.permit()).find(asked)) {
+      case PartitionLead.Elsewhere(Absence absence) ->
+          new FoundProducers(Optional.of(absence), List.of());
+      case PartitionLead.Here(PartitionId id, LedReplica led, _, _) ->
+          new FoundProducers(
+              Optional.empty(),
+              led.partition(id.topicId(), id.partition()).stream()
+                  .flatMap(replica -> replica.lastWrites().stream())
+                  .map(last -> new ActiveProducer(last, openOffset(led, id, last.producerId())))
+                  .toList());
+    };
+  }
+
+  private static OptionalLong openOffset(LedReplica led, PartitionId id, long producerId) {
+    return led.transactions().open().of(producerId).stream()
+        .flatMap(open -> open.writes().stream())
+        .filter(write -> id.equals(new PartitionId(write.topicId(), write.partition())))
+        .mapToLong(FirstWrite::offset)
+        .min();
   }
 
   private static FoundOffset found(OffsetLookup lookup, Range readable) {

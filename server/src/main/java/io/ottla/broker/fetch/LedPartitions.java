@@ -26,7 +26,8 @@ record LedPartitions(ServingCluster cluster, int brokerId, Permit permit) {
      *
      * @param epoch the leader's epoch
      */
-    record Here(PartitionId id, PartitionReader reader, int epoch) implements PartitionLead {}
+    record Here(PartitionId id, LedReplica led, PartitionReader reader, int epoch)
+        implements PartitionLead {}
 
     /** The broker does not answer for the partition. */
     record Elsewhere(Absence absence) implements PartitionLead {}
@@ -83,15 +84,13 @@ record LedPartitions(ServingCluster cluster, int brokerId, Permit permit) {
           knownEpoch < epoch ? AbsenceReason.OLD_EPOCH : AbsenceReason.UNKNOWN_EPOCH;
       return new PartitionLead.Elsewhere(new Absence(reason, leader));
     }
-    Optional<PartitionReader> reader =
-        leader.get().brokerId() == brokerId
-            ? group
-                .ledHere()
-                .map(asked.readsCommitted() ? LedReplica::reader : LedReplica::uncommittedReader)
-            : Optional.empty();
-    return reader.isPresent()
+    LedReplica led = leader.get().brokerId() == brokerId ? group.ledHere().orElse(null) : null;
+    return led != null
         ? new PartitionLead.Here(
-            new PartitionId(topic.id(), asked.partition()), reader.get(), epoch)
+            new PartitionId(topic.id(), asked.partition()),
+            led,
+            asked.readsCommitted() ? led.reader() : led.uncommittedReader(),
+            epoch)
         : new PartitionLead.Elsewhere(new Absence(AbsenceReason.NOT_LEADER, leader));
   }
 

@@ -130,6 +130,10 @@ final class KafkaProducer {
     }
   }
 
+  short epoch() {
+    return epoch;
+  }
+
   /** Returns the sequence of the last record of the epoch. */
   int lastSequence() {
     return (int) batches[batches.length - LONGS];

@@ -130,6 +130,18 @@ public final class KafkaProducers {
     return producers.keySet().stream();
   }
 
+  /** A producer's last record in the partition, and the entry time of it. */
+  public record LastWrite(long producerId, short epoch, int sequence, long timeMs) {}
+
+  /** Returns the last write of each remembered producer. Any thread may call this. */
+  public List<LastWrite> lastWrites() {
+    List<LastWrite> writes = new ArrayList<>();
+    producers.forEach(
+        (id, one) ->
+            writes.add(new LastWrite(id, one.epoch(), one.lastSequence(), one.lastUsedMs())));
+    return writes;
+  }
+
   /** Releases the memory of the partition, which is dropped. */
   public void release() {
     add(-sizeBytes);

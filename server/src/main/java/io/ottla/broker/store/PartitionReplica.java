@@ -162,6 +162,11 @@ public final class PartitionReplica {
     return producers;
   }
 
+  /** Returns the last write of each Kafka producer that the partition remembers. */
+  public List<KafkaProducers.LastWrite> lastWrites() {
+    return kafkaProducers.lastWrites();
+  }
+
   /** Returns what the partition remembers of Kafka producers. */
   KafkaProducers kafkaProducers() {
     return kafkaProducers;

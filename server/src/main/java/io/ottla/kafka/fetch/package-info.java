@@ -1,6 +1,6 @@
 /**
- * Kafka's requests that read partitions: records, offsets by time, and the ends of leaders' epochs.
- * Called by the threads of connections.
+ * Kafka's requests that read partitions: records, offsets by time, producers, and the ends of
+ * leaders' epochs. Called by the threads of connections.
  */
 @NullMarked
 package io.ottla.kafka.fetch;

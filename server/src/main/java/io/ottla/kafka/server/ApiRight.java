@@ -23,7 +23,11 @@ record ApiRight(Optional<Action> action, Errors refusal) {
       // Their answers are always the same, and tell nothing about the cluster.
       case DESCRIBE_ACLS, CREATE_ACLS, DELETE_ACLS, LIST_PARTITION_REASSIGNMENTS ->
           new ApiRight(Optional.empty(), Errors.NONE);
-      case METADATA, DESCRIBE_TOPIC_PARTITIONS, LIST_OFFSETS, OFFSET_FOR_LEADER_EPOCH ->
+      case METADATA,
+          DESCRIBE_TOPIC_PARTITIONS,
+          DESCRIBE_PRODUCERS,
+          LIST_OFFSETS,
+          OFFSET_FOR_LEADER_EPOCH ->
           needs(Action.DESCRIBE, Errors.TOPIC_AUTHORIZATION_FAILED);
       case DESCRIBE_CLUSTER, DESCRIBE_CONFIGS, DESCRIBE_LOG_DIRS ->
           needs(Action.DESCRIBE, Errors.CLUSTER_AUTHORIZATION_FAILED);

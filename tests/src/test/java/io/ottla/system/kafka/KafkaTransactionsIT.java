@@ -13,9 +13,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ProducerState;
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -110,6 +112,32 @@ class KafkaTransactionsIT {
               .expect(200);
       assertThat(taken.findValuesAsString("value")).containsExactly(value);
       assertThat(taken.findValuesAsString("delivery")).containsExactly("1");
+    }
+  }
+
+  @Test
+  void aPartitionTellsWhereAnOpenTransactionBegins() throws Exception {
+    api.post("/events", Api.object().put("topic", name).put("partition", 1).put("value", 0))
+        .expect(201);
+    var partition = new TopicPartition(name, 1);
+    try (var producer = send(producer(60_000), 1);
+        Admin admin = Admin.create(Map.of("bootstrap.servers", cluster.bootstrapServers()))) {
+      producer.send(new ProducerRecord<>(name, 1, null, new byte[] {'2'})).get();
+      var transaction = admin.describeTransactions(List.of(name)).description(name).get();
+
+      var open = admin.describeProducers(List.of(partition)).partitionResult(partition).get();
+      producer.commitTransaction();
+      var ended = admin.describeProducers(List.of(partition)).partitionResult(partition).get();
+
+      assertThat(open.activeProducers())
+          .singleElement()
+          .returns(transaction.producerId(), ProducerState::producerId)
+          .returns(transaction.producerEpoch(), ProducerState::producerEpoch)
+          .returns(1, ProducerState::lastSequence)
+          .returns(OptionalLong.of(1), ProducerState::currentTransactionStartOffset);
+      assertThat(ended.activeProducers())
+          .singleElement()
+          .returns(OptionalLong.empty(), ProducerState::currentTransactionStartOffset);
     }
   }
 
