@@ -4,15 +4,20 @@
 start_server() {
   "$1/ottla" serve --help >/dev/null # builds what is missing
   work=$(mktemp -d)
+  launch_server "$1"
+  curl -fsS -o /dev/null "$url/cluster" -d '{"name":"measured","kafka_port":0}'
+}
+
+# launch_server CHECKOUT: starts a server on the data in `work`, and waits until it is ready.
+launch_server() {
   : >"$work/log"
   "$1/ottla" serve --port 0 --data-dir "$work/data" >"$work/log" 2>&1 &
   server=$!
   trap 'kill "$server" 2>/dev/null || true; wait; rm -rf "$work"' EXIT
   until url=$(grep -oP '^Ottla is ready at \K\S+' "$work/log"); do
     kill -0 "$server" 2>/dev/null || { cat "$work/log" >&2; exit 1; }
-    sleep 0.1
+    sleep 0.05
   done
-  curl -fsS -o /dev/null "$url/cluster" -d '{"name":"measured","kafka_port":0}'
 }
 
 # The clock ticks of all threads, in user and in system mode: see proc(5).
