@@ -190,8 +190,8 @@ public final class CuttingProxy implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
-      close(client, false);
-      close(server, false);
+      close(client);
+      close(server);
       open.remove(client);
       open.remove(server);
     }
@@ -217,28 +217,29 @@ public final class CuttingProxy implements AutoCloseable {
         leftBytes -= read;
       }
       flow.cuts.incrementAndGet();
-      boolean abrupt = cuts.abrupt();
-      close(from, abrupt);
-      close(to, abrupt);
-    } catch (IOException e) {
-      close(from, false);
-      close(to, false);
-    }
-  }
-
-  private static void close(Socket socket, boolean abrupt) {
-    try (socket) {
-      if (abrupt) {
-        socket.setSoLinger(true, 0);
+      if (cuts.abrupt()) {
+        // Both are set first: once one socket is closed, the other direction may close the second.
+        from.setSoLinger(true, 0);
+        to.setSoLinger(true, 0);
       }
     } catch (IOException e) {
-      // The other direction has already closed this socket.
+      // One side has gone, or the other direction has cut the connection.
+    }
+    close(from);
+    close(to);
+  }
+
+  private static void close(Socket socket) {
+    try {
+      socket.close();
+    } catch (IOException e) {
+      // Nothing more is passed through this socket.
     }
   }
 
   @Override
   public void close() throws IOException {
     listening.close();
-    open.forEach(socket -> close(socket, false));
+    open.forEach(socket -> close(socket));
   }
 }

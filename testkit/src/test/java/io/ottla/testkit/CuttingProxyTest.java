@@ -25,7 +25,7 @@ class CuttingProxyTest {
 
   @BeforeEach
   void listen() throws IOException {
-    server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+    server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     server.setSoTimeout(TIMEOUT_MILLIS);
   }
 
@@ -81,10 +81,10 @@ class CuttingProxyTest {
 
   @Test
   void anAnswerIsCutAbruptly() throws IOException {
-    try (CuttingProxy proxy = proxy(new At(CuttingProxy.Cuts.NEVER, 0, true));
+    try (CuttingProxy proxy = proxy(new At(CuttingProxy.Cuts.NEVER, 1, true));
         Socket client = connect(proxy);
         Socket accepted = server.accept()) {
-      assertThat(accepted.isConnected()).isTrue();
+      accepted.getOutputStream().write(1);
 
       assertThatThrownBy(
               () -> {
@@ -93,6 +93,23 @@ class CuttingProxyTest {
               })
           .isInstanceOf(SocketException.class);
       assertThat(proxy.answerCuts()).isEqualTo(1);
+    }
+  }
+
+  /** A cut before the first byte races with the start of the other direction. */
+  @Test
+  void aCutIsAbruptWhicheverDirectionClosesTheSocket() throws IOException {
+    try (CuttingProxy proxy = proxy(new At(CuttingProxy.Cuts.NEVER, 0, true))) {
+      for (int round = 0; round < 1_000; round++) {
+        assertThatThrownBy(
+                () -> {
+                  try (Socket client = connect(proxy);
+                      Socket _ = server.accept()) {
+                    client.getInputStream().read();
+                  }
+                })
+            .isInstanceOf(SocketException.class);
+      }
     }
   }
 
