@@ -67,7 +67,9 @@ final class Patience {
         if (ended || !e.retriable() || waitedNanos > limit.toNanos()) {
           throw e;
         }
-        if ((e.status() == 0 || waitedNanos > quiet.toNanos()) && said.compareAndSet(false, true)) {
+        // The client itself reports no_leader, without a status, but the server has answered.
+        boolean unanswered = e.status() == 0 && !e.code().equals("no_leader");
+        if ((unanswered || waitedNanos > quiet.toNanos()) && said.compareAndSet(false, true)) {
           console.say("ottla: " + e.getMessage() + " (" + e.code() + "); trying again");
         }
         Thread.sleep(PAUSE);

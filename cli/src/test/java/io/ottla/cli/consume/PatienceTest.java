@@ -55,6 +55,27 @@ class PatienceTest {
   }
 
   @Test
+  void anElectionIsReportedOnlyIfItTakesLong() throws InterruptedException {
+    askDuringAnElection(Duration.ofHours(1));
+    assertThat(err.size()).isZero();
+
+    askDuringAnElection(Duration.ZERO);
+    assertThat(err.toString(StandardCharsets.UTF_8)).contains("(no_leader); trying again");
+  }
+
+  private void askDuringAnElection(Duration quiet) throws InterruptedException {
+    AtomicInteger asked = new AtomicInteger();
+    new Patience(console, Duration.ofHours(1), quiet)
+        .ask(
+            () -> {
+              if (asked.incrementAndGet() < 3) {
+                throw OttlaException.noAnswer("no_leader", "A partition has no leader.", null);
+              }
+              return true;
+            });
+  }
+
+  @Test
   void whoIsToEndAsksNoMore() throws IOException {
     try (OttlaAdmin admin = new OttlaAdmin(deserted())) {
       Patience patience = new Patience(console, Duration.ofHours(1), Duration.ZERO);
