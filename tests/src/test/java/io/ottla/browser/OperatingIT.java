@@ -182,12 +182,13 @@ class OperatingIT {
   @Test
   void producersAndChangesAreListed() throws IOException, InterruptedException {
     console.api().post("/producer", Api.object().put("name", "web-1")).expect(201);
+    create("audited");
 
     console.open("access/producers");
     assertThat(console.rows("Producers").first()).containsText("web-1");
     console.link("Audit log").click();
 
-    assertThat(console.rows("Audit log").first()).containsText("POST /");
+    assertThat(console.rows("Audit log").first()).containsText("POST /topic");
   }
 
   @Test

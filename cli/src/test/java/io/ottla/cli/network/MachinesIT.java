@@ -62,6 +62,10 @@ class MachinesIT {
     return blocks;
   }
 
+  private static String block(List<String> blocks, String text) {
+    return assertThat(blocks).filteredOn(block -> block.contains(text)).singleElement().actual();
+  }
+
   private Path home(int machine) {
     return directory.resolve("machine-" + machine);
   }
@@ -159,16 +163,17 @@ class MachinesIT {
     try (MachineNetwork network = MachineNetwork.create(MACHINES);
         ShellSession shell = new ShellSession(directory, Map.of("LC_ALL", "C"))) {
       List<String> blocks = blocks(network);
-      String token = SecuredServer.run(shell, blocks.get(0));
-      SecuredServer.run(shell, blocks.get(1));
+      String token = SecuredServer.run(shell, block(blocks, "ottla certs"));
+      SecuredServer.run(shell, block(blocks, "mkdir"));
       for (int machine = 1; machine <= MACHINES; machine++) {
         String own = "peer: " + network.address(machine) + ":";
         Files.writeString(
             home(machine).resolve("ottla.yaml"),
-            blocks.get(2).replace("peer: " + network.address(1) + ":", own));
+            block(blocks, "peer_tls:").replace("peer: " + network.address(1) + ":", own));
         launch(network, machine);
       }
-      String[] commands = blocks.get(4).replace("ottla_…", token).split("(?=ottla node list)", -1);
+      String[] commands =
+          block(blocks, "OTTLA_URL=").replace("ottla_…", token).split("(?=ottla node list)", -1);
       SecuredServer.run(shell, commands[0]);
       awaitSuccess(shell, "./ottla status");
 
@@ -184,7 +189,7 @@ class MachinesIT {
       servers.get(1).destroyForcibly().waitFor();
       SecuredServer.run(shell, "rm -rf machine-2/ottla-data");
       launch(network, 2);
-      awaitSuccess(shell, blocks.get(6).strip());
+      awaitSuccess(shell, block(blocks, "node replace").strip());
       awaitSuccess(shell, "! ./ottla node list | grep unreachable");
       awaitSuccess(shell, "cmp machine-1/ottla-tokens.json machine-2/ottla-tokens.json");
       awaitSuccess(
