@@ -57,6 +57,7 @@ class BankIT {
   private static final Duration LONG = Duration.ofMinutes(3);
   private static final List<String> BOOKS = List.of("debits", "credits");
   private static final int PARTITIONS = 6;
+  private static final int FORGERIES = 30;
   private static final int KAFKA_PORT = 9092;
 
   private final long seed = Long.getLong("ottla.seed", System.nanoTime());
@@ -231,6 +232,14 @@ class BankIT {
     open(SeededBug.FENCE_IGNORED);
 
     assertThat(forgeriesHideABooking()).isTrue();
+    // Readers are not merely slow: a partition holds them back, though no home knows a transaction.
+    StringBuilder metrics = new StringBuilder();
+    for (AttackedNode node : nodes) {
+      try (Api api = new Api(node.url())) {
+        metrics.append(api.text("/metrics"));
+      }
+    }
+    assertThat(metrics).containsPattern("ottla_unstable_events\\S*debits\\S* [1-9]");
   }
 
   @Test
@@ -238,6 +247,7 @@ class BankIT {
     open(List.of());
 
     assertThat(forgeriesHideABooking()).isFalse();
+    assertThat(happened).containsEntry("forgery", FORGERIES);
   }
 
   /**
@@ -246,7 +256,7 @@ class BankIT {
    */
   private boolean forgeriesHideABooking() throws Exception {
     int booked = 0;
-    for (int forgery = 0; forgery < 30; forgery++) {
+    for (int forgery = 0; forgery < FORGERIES; forgery++) {
       forge();
       for (int partition = 0; partition < PARTITIONS; partition++) {
         var booking =
