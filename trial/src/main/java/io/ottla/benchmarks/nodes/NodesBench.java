@@ -125,6 +125,8 @@ public final class NodesBench implements Callable<Integer> {
             RUN,
             Optional.of(
                 "127.0.0.1:" + cluster.required("brokers").findValue("kafka_port").asInt()))) {
+      // Java compiles what both protocols share. A held node would spend its part on that.
+      load.during(warmUp(nodes).multipliedBy(2));
       measure("kafka", nodes, load);
     }
     try (var load = new SpreadLoad(urls, partitions, RUN, Optional.empty())) {
@@ -141,7 +143,7 @@ public final class NodesBench implements Callable<Integer> {
       throws IOException, InterruptedException {
     Duration time = Duration.ofSeconds(seconds);
     int count = nodes.all().size();
-    load.during(time.multipliedBy(count).dividedBy(3));
+    load.during(warmUp(nodes));
     load.pace((double) rate * count);
     load.during(Duration.ofSeconds(2));
     List<Long> before = cpuNanos(nodes);
@@ -181,6 +183,11 @@ public final class NodesBench implements Callable<Integer> {
         held / count / base.heldPerNode(),
         100 * throttled,
         load.failures());
+  }
+
+  /** The nodes share this machine, so more of them need longer to get as far. */
+  private Duration warmUp(LocalNodes nodes) {
+    return Duration.ofSeconds(seconds).multipliedBy(nodes.all().size()).dividedBy(3);
   }
 
   private static List<Long> cpuNanos(LocalNodes nodes) {

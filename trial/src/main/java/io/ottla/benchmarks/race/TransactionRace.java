@@ -5,7 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 
-/** A producer at full speed that commits every 100 ms, right after one without transactions. */
+/** A producer at full speed that commits every 100 ms, between two runs without transactions. */
 record TransactionRace(FullSpeed with, FullSpeed without) implements RaceScenario {
   TransactionRace(String name, int recordBytes) {
     this(
@@ -24,9 +24,10 @@ record TransactionRace(FullSpeed with, FullSpeed without) implements RaceScenari
     if (entrant == Entrant.OTTLA_HTTP) {
       return Map.of();
     }
-    double plain = rate(without.run(track, entrant));
+    double before = rate(without.run(track, entrant));
     Map<String, Double> figures = new LinkedHashMap<>(with.run(track, entrant));
-    figures.put("of the rate without", rate(figures) / plain);
+    double after = rate(without.run(track, entrant));
+    figures.put("of the rate without", rate(figures) / ((before + after) / 2));
     return figures;
   }
 
