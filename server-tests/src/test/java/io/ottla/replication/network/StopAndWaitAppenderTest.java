@@ -182,6 +182,28 @@ class StopAndWaitAppenderTest {
   }
 
   @Test
+  void onlyTheFirstCommitOfAReignIsToldWithoutWaitingForAHeartbeat() {
+    List<Long> told = new CopyOnWriteArrayList<>();
+    follower.onAppend =
+        request -> {
+          if (request.getEntriesCount() == 0) {
+            told.add(request.getLeaderCommit());
+          }
+          return CompletableFuture.completedFuture(follow(request));
+        };
+    leader.committed = -1;
+
+    for (int index = 0; index < 3; index++) {
+      leader.append(1);
+      appender.notifyLogAppender();
+      leader.committed = index;
+      appender.notifyLogAppender();
+    }
+
+    assertThat(told).containsExactly(0L);
+  }
+
+  @Test
   void theReplyOfAReplicaThatWasClosedSinceDoesNotCount() {
     leader.append(3);
     appender.notifyLogAppender();

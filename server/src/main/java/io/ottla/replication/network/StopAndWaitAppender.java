@@ -74,6 +74,10 @@ final class StopAndWaitAppender extends EntryAppender {
   /** The link that was used last; null at first. Written by the thread that builds a request. */
   private volatile @Nullable ReplicaLink link;
 
+  /** The index of the entry with which the leader begins its term. */
+  private final long firstOfReign;
+
+  private volatile boolean hasCommitted;
   private final Runnable asker = this::prove;
   private final Notices notices;
   private final Backlog backlog;
@@ -83,6 +87,7 @@ final class StopAndWaitAppender extends EntryAppender {
     super(division, leaderState, follower);
     this.own = own;
     this.group = division.getGroup().getGroupId();
+    this.firstOfReign = follower.getNextIndex();
     this.notices = new Notices(this);
     this.backlog = new Backlog(this);
   }
@@ -441,6 +446,11 @@ final class StopAndWaitAppender extends EntryAppender {
   @Override
   public void notifyLogAppender() {
     notices.commitMayHaveMoved(link);
+    if (!hasCommitted && getRaftLog().getLastCommittedIndex() >= firstOfReign) {
+      // A follower that has just started may take the lead only once it has applied this entry.
+      hasCommitted = true;
+      triggerHeartbeat();
+    }
     if (!Thread.holdsLock(division) && isInStep()) {
       sendWhatIsDue();
     } else if (inFlight.get() == null && hasAppendEntries()) {
