@@ -1,5 +1,6 @@
 package io.ottla.benchmarks.nodes;
 
+import io.ottla.benchmarks.nodes.NodesScores.NodesFigures;
 import io.ottla.benchmarks.nodes.SpreadLoad.TimedAck;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.LocalNodes;
@@ -12,9 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
@@ -62,45 +61,56 @@ public final class NodesBench implements Callable<Integer> {
   @Option(
       names = "--seconds",
       defaultValue = "10",
-      description = "The time of each measurement and warm-up. Default: ${DEFAULT-VALUE}.")
+      description =
+          "The time of each measurement, and half that of a warm-up. Default: ${DEFAULT-VALUE}.")
   private int seconds;
 
-  /** The figures of the first number of nodes, by protocol. */
-  private final Map<String, NodesFigures> first = new HashMap<>();
+  @Option(
+      names = "--rounds",
+      defaultValue = "3",
+      description = "How often each number of nodes has its turn. Default: ${DEFAULT-VALUE}.")
+  private int rounds;
 
-  private record NodesFigures(double busiestMicros, double heldPerNode) {}
+  private final NodesScores scores = new NodesScores();
 
   @Override
   public Integer call() throws IOException, InterruptedException {
     System.out.println(
-        "nodes protocol  rate reached  busiest us/event  ratio   held events/s  of linear "
-            + " throttled  failures");
-    for (int count : counts) {
-      List<ServerProcess.Command> commands = new ArrayList<>();
-      Path directory = Files.createTempDirectory("ottla-nodes-");
-      PackagedServer packaged = PackagedServer.find(Path.of(System.getProperty("ottla.home", ".")));
-      for (int id = 1; id <= count; id++) {
-        Path own = Files.createDirectory(directory.resolve("node-" + id));
-        commands.add(
-            new ServerProcess.Command(
-                packaged.classPath(),
-                packaged.jvmOptions(),
-                List.of("--port", "0", "--data-dir", own.resolve("data").toString()),
-                own,
-                own.resolve("server.log")));
+        "nodes protocol  rate reached  busiest us/event  held events/s  throttled  failures");
+    for (int round = 0; round < rounds; round++) {
+      for (int count : counts) {
+        takeTurn(count);
       }
-      try (LocalNodes nodes = LocalNodes.start(commands, Duration.ofMinutes(3));
-          Api api = new Api(nodes.node(1).url(), Duration.ofMinutes(2))) {
-        measure(nodes, api);
-      } finally {
-        try (Stream<Path> paths = Files.walk(directory)) {
-          for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
-            Files.delete(path);
-          }
+    }
+    scores.print(counts);
+    return 0;
+  }
+
+  /** Each turn starts new nodes, as idle ones would take the processors of the others. */
+  private void takeTurn(int count) throws IOException, InterruptedException {
+    List<ServerProcess.Command> commands = new ArrayList<>();
+    Path directory = Files.createTempDirectory("ottla-nodes-");
+    PackagedServer packaged = PackagedServer.find(Path.of(System.getProperty("ottla.home", ".")));
+    for (int id = 1; id <= count; id++) {
+      Path own = Files.createDirectory(directory.resolve("node-" + id));
+      commands.add(
+          new ServerProcess.Command(
+              packaged.classPath(),
+              packaged.jvmOptions(),
+              List.of("--port", "0", "--data-dir", own.resolve("data").toString()),
+              own,
+              own.resolve("server.log")));
+    }
+    try (LocalNodes nodes = LocalNodes.start(commands, Duration.ofMinutes(3));
+        Api api = new Api(nodes.node(1).url(), Duration.ofMinutes(2))) {
+      measure(nodes, api);
+    } finally {
+      try (Stream<Path> paths = Files.walk(directory)) {
+        for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
+          Files.delete(path);
         }
       }
     }
-    return 0;
   }
 
   private void measure(LocalNodes nodes, Api api) throws IOException, InterruptedException {
@@ -125,17 +135,17 @@ public final class NodesBench implements Callable<Integer> {
             RUN,
             Optional.of(
                 "127.0.0.1:" + cluster.required("brokers").findValue("kafka_port").asInt()))) {
-      // Java compiles what both protocols share. A held node would spend its part on that.
-      load.during(warmUp(nodes).multipliedBy(2));
       measure("kafka", nodes, load);
     }
     try (var load = new SpreadLoad(urls, partitions, RUN, Optional.empty())) {
       measure("http", nodes, load);
     }
-    try (var load =
-        new SpreadLoad(urls.subList(0, urls.size() - 1), partitions, 1, Optional.empty())) {
-      load.pace(2.0 * partitions);
-      lose(nodes, api, load);
+    if (urls.size() == counts.getLast()) {
+      try (var load =
+          new SpreadLoad(urls.subList(0, urls.size() - 1), partitions, 1, Optional.empty())) {
+        load.pace(2.0 * partitions);
+        lose(nodes, api, load);
+      }
     }
   }
 
@@ -143,7 +153,7 @@ public final class NodesBench implements Callable<Integer> {
       throws IOException, InterruptedException {
     Duration time = Duration.ofSeconds(seconds);
     int count = nodes.all().size();
-    load.during(warmUp(nodes));
+    load.during(time.multipliedBy(2));
     load.pace((double) rate * count);
     load.during(Duration.ofSeconds(2));
     List<Long> before = cpuNanos(nodes);
@@ -170,24 +180,11 @@ public final class NodesBench implements Callable<Integer> {
         throttled = limit.throttled();
       }
     }
-    first.putIfAbsent(protocol, new NodesFigures(busiestMicros, held / count));
-    NodesFigures base = first.get(protocol);
+    double reached = events / seconds / rate / count;
+    scores.add(new NodesFigures(count, protocol, reached, busiestMicros, held, throttled));
     System.out.printf(
-        "%5d %-8s %11.0f %% %17.1f %6.2f %,15.0f %10.2f %8.0f %% %9d%n",
-        count,
-        protocol,
-        100 * events / seconds / rate / count,
-        busiestMicros,
-        busiestMicros / base.busiestMicros(),
-        held,
-        held / count / base.heldPerNode(),
-        100 * throttled,
-        load.failures());
-  }
-
-  /** The nodes share this machine, so more of them need longer to get as far. */
-  private Duration warmUp(LocalNodes nodes) {
-    return Duration.ofSeconds(seconds).multipliedBy(nodes.all().size()).dividedBy(3);
+        "%5d %-8s %11.0f %% %17.1f %,14.0f %8.0f %% %9d%n",
+        count, protocol, 100 * reached, busiestMicros, held, 100 * throttled, load.failures());
   }
 
   private static List<Long> cpuNanos(LocalNodes nodes) {

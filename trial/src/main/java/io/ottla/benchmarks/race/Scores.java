@@ -1,5 +1,6 @@
 package io.ottla.benchmarks.race;
 
+import io.ottla.benchmarks.load.Median;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -45,13 +46,14 @@ final class Scores {
           out.printf("  %-24s", name);
           entrants.forEach(
               entrant ->
-                  out.printf(" %12s", shown(median(byEntrant.getOrDefault(entrant, List.of())))));
+                  out.printf(
+                      " %12s", shown(Median.of(byEntrant.getOrDefault(entrant, List.of())))));
           if (compared) {
-            double own = median(byEntrant.getOrDefault(Entrant.OTTLA, List.of()));
+            double own = Median.of(byEntrant.getOrDefault(Entrant.OTTLA, List.of()));
             rivals.forEach(
                 rival ->
                     out.printf(
-                        " %15s", shown(own / median(byEntrant.getOrDefault(rival, List.of())))));
+                        " %15s", shown(own / Median.of(byEntrant.getOrDefault(rival, List.of())))));
           }
           out.println();
         });
@@ -61,17 +63,5 @@ final class Scores {
     return Double.isFinite(figure)
         ? String.format(Locale.ROOT, figure < 100 ? "%.2f" : "%,.0f", figure)
         : "–";
-  }
-
-  /** Returns the middle figure, the mean of the two in the middle, or NaN if there are none. */
-  static double median(List<Double> figures) {
-    if (figures.isEmpty()) {
-      return Double.NaN;
-    }
-    List<Double> sorted = figures.stream().sorted().toList();
-    int middle = sorted.size() / 2;
-    return sorted.size() % 2 == 1
-        ? sorted.get(middle)
-        : (sorted.get(middle - 1) + sorted.get(middle)) / 2;
   }
 }
