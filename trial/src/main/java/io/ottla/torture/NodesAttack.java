@@ -91,10 +91,9 @@ public final class NodesAttack {
     LockSupport.parkNanos(run.time(200, 1_500).toNanos());
     int leading = loaded.leading();
     int victim = run.random().nextInt(2) == 0 ? leading : 1 + run.random().nextInt(nodes);
-    long faultNanos = System.nanoTime();
     boolean wasLost = faults.next(loaded.node(victim));
     if (wasLost && victim == leading) {
-      failedOver(loaded.probes(), faultNanos, leading);
+      failedOver(loaded.probes(), faults.faultNanos(), leading);
     }
     loaded.awaitReady();
     loaded.awaitProgress();

@@ -26,6 +26,7 @@ public final class NodeFaults {
   private final List<AttackedNode> nodes;
   private final Map<String, Integer> done = new TreeMap<>();
   private long droppedPackets;
+  private long faultNanos;
   private final Set<Integer> drained = new TreeSet<>();
 
   public NodeFaults(Run run, MachineNetwork network, List<AttackedNode> nodes) {
@@ -41,6 +42,7 @@ public final class NodeFaults {
    */
   public boolean next(AttackedNode victim) throws IOException, InterruptedException {
     AttackedNode other = nodes.get(victim.id() % nodes.size());
+    faultNanos = System.nanoTime();
     boolean isLost =
         switch (run.random().nextInt(14)) {
           case 0, 1, 2 -> kill(victim);
@@ -56,6 +58,11 @@ public final class NodeFaults {
         };
     droppedPackets += network.heal();
     return isLost;
+  }
+
+  /** Returns when the last fault struck, by {@link System#nanoTime}. */
+  public long faultNanos() {
+    return faultNanos;
   }
 
   /**
@@ -203,6 +210,7 @@ public final class NodeFaults {
       throws IOException, InterruptedException {
     count("a disk lost, and its node replaced");
     awaitRest(asked);
+    faultNanos = System.nanoTime();
     victim.kill();
     victim.wipe();
     victim.launch();

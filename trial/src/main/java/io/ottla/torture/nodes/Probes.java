@@ -50,8 +50,8 @@ public final class Probes implements AutoCloseable {
 
   /** Begins to publish through these nodes, the first of which has the number 1. */
   public Probes(List<URI> nodes, Findings findings) {
-    this.findings =
-        findings; // More nodes have more partitions, and all of them share this machine.
+    this.findings = findings;
+    // More nodes have more partitions, and all of them share this machine.
     this.pause = PAUSE.multipliedBy((long) nodes.size() * nodes.size()).dividedBy(9);
     for (URI url : nodes) {
       Api api = new Api(url, LIMIT);
