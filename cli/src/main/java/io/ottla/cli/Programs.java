@@ -43,7 +43,7 @@ final class Programs {
           bench producers --brokers= --partitions= --producers= --requests=
           bench transact --brokers= --partitions= --rounds= --seconds= --url=
           bench restart --brokers= --gigabytes= --partitions= --rest= --restarts= --segment-bytes=
-          bench nodes --cpu= --nodes= --rate= --rounds= --seconds=
+          bench nodes --at-once --cpu= --nodes= --rate= --rounds= --seconds=
           torture --brokers= --damages= --dir= --events= --faults=kill,damage,clock,full,heap,pause,clients,requests,idle,nodes --keep \
           --kills= --minutes= --nodes= --requests= --seed=
           """;

@@ -16,6 +16,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.Phaser;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -71,15 +76,22 @@ public final class NodesBench implements Callable<Integer> {
       description = "How often each number of nodes has its turn. Default: ${DEFAULT-VALUE}.")
   private int rounds;
 
+  @Option(
+      names = "--at-once",
+      description =
+          "Runs all numbers of nodes side by side, so that they meet the same machine. Their parts"
+              + " must fit its processors.")
+  private boolean atOnce;
+
   private final NodesScores scores = new NodesScores();
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
+  public Integer call() throws ExecutionException, InterruptedException {
     System.out.println(
         "nodes protocol  rate reached  busiest us/event  held events/s  throttled  failures");
     for (int round = 0; round < rounds; round++) {
-      for (int count : counts) {
-        takeTurn(count);
+      for (List<Integer> turn : atOnce ? List.of(counts) : counts.stream().map(List::of).toList()) {
+        takeTurn(turn);
       }
     }
     scores.print(counts);
@@ -87,7 +99,28 @@ public final class NodesBench implements Callable<Integer> {
   }
 
   /** Each turn starts new nodes, as idle ones would take the processors of the others. */
-  private void takeTurn(int count) throws IOException, InterruptedException {
+  private void takeTurn(List<Integer> turn) throws ExecutionException, InterruptedException {
+    Phaser together = new Phaser(turn.size());
+    List<Callable<Void>> deployments = new ArrayList<>();
+    for (int count : turn) {
+      deployments.add(
+          () -> {
+            try {
+              deploy(count, together);
+              return null;
+            } finally {
+              together.arriveAndDeregister();
+            }
+          });
+    }
+    try (ExecutorService each = Executors.newCachedThreadPool()) {
+      for (Future<Void> done : each.invokeAll(deployments)) {
+        done.get();
+      }
+    }
+  }
+
+  private void deploy(int count, Phaser together) throws IOException, InterruptedException {
     List<ServerProcess.Command> commands = new ArrayList<>();
     Path directory = Files.createTempDirectory("ottla-nodes-");
     PackagedServer packaged = PackagedServer.find(Path.of(System.getProperty("ottla.home", ".")));
@@ -103,7 +136,7 @@ public final class NodesBench implements Callable<Integer> {
     }
     try (LocalNodes nodes = LocalNodes.start(commands, Duration.ofMinutes(3));
         Api api = new Api(nodes.node(1).url(), Duration.ofMinutes(2))) {
-      measure(nodes, api);
+      measure(nodes, api, together);
     } finally {
       try (Stream<Path> paths = Files.walk(directory)) {
         for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
@@ -113,7 +146,8 @@ public final class NodesBench implements Callable<Integer> {
     }
   }
 
-  private void measure(LocalNodes nodes, Api api) throws IOException, InterruptedException {
+  private void measure(LocalNodes nodes, Api api, Phaser together)
+      throws IOException, InterruptedException {
     List<URI> urls = nodes.all().stream().map(ServerProcess::url).toList();
     int partitions = PARTITIONS_PER_NODE * urls.size();
     JsonNode cluster =
@@ -128,6 +162,7 @@ public final class NodesBench implements Callable<Integer> {
                 .put("partitions", partitions)
                 .put("compression", "none"))
         .expect(201);
+    together.arriveAndAwaitAdvance();
     try (var load =
         new SpreadLoad(
             urls,
@@ -135,12 +170,12 @@ public final class NodesBench implements Callable<Integer> {
             RUN,
             Optional.of(
                 "127.0.0.1:" + cluster.required("brokers").findValue("kafka_port").asInt()))) {
-      measure("kafka", nodes, load);
+      measure("kafka", nodes, load, together);
     }
     try (var load = new SpreadLoad(urls, partitions, RUN, Optional.empty())) {
-      measure("http", nodes, load);
+      measure("http", nodes, load, together);
     }
-    if (urls.size() == counts.getLast()) {
+    if (!atOnce && urls.size() == counts.getLast()) {
       try (var load =
           new SpreadLoad(urls.subList(0, urls.size() - 1), partitions, 1, Optional.empty())) {
         load.pace(2.0 * partitions);
@@ -149,11 +184,12 @@ public final class NodesBench implements Callable<Integer> {
     }
   }
 
-  private void measure(String protocol, LocalNodes nodes, SpreadLoad load)
+  private void measure(String protocol, LocalNodes nodes, SpreadLoad load, Phaser together)
       throws IOException, InterruptedException {
     Duration time = Duration.ofSeconds(seconds);
     int count = nodes.all().size();
     load.during(time.multipliedBy(2));
+    together.arriveAndAwaitAdvance();
     load.pace((double) rate * count);
     load.during(Duration.ofSeconds(2));
     List<Long> before = cpuNanos(nodes);
@@ -174,6 +210,7 @@ public final class NodesBench implements Callable<Integer> {
         for (ServerProcess node : nodes.all()) {
           limit.hold(node.pid(), cpu);
         }
+        together.arriveAndAwaitAdvance();
         load.pace(Double.POSITIVE_INFINITY);
         load.during(Duration.ofSeconds(2));
         held = (double) RUN * load.during(time).size() / seconds;

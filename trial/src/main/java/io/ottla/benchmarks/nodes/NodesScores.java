@@ -1,15 +1,15 @@
 package io.ottla.benchmarks.nodes;
 
 import io.ottla.benchmarks.load.Median;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 
-/** The measurements of all rounds, and how their medians compare. One owner. */
+/** The measurements of all rounds, and how their medians compare. Thread-safe. */
 final class NodesScores {
   /** Below this part of the rate or of throttled periods, something else held the nodes back. */
   private static final double COUNTS_FROM = 0.9;
 
-  private final List<NodesFigures> all = new ArrayList<>();
+  private final List<NodesFigures> all = new CopyOnWriteArrayList<>();
 
   /**
    * @param reached the part of the wanted rate while the work was counted
