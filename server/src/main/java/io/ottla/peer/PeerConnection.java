@@ -89,13 +89,13 @@ public final class PeerConnection implements AutoCloseable {
       return connection;
     } catch (IOException e) {
       Sockets.close(plain);
-      Duration waited = Duration.ofNanos(System.nanoTime() - begunNanos);
-      throw deadline.isOver() ? late("no connection to " + name, waited, e) : e;
+      throw deadline.isOver() ? late("no connection to " + name, begunNanos, e) : e;
     }
   }
 
-  private static IOException late(String what, Duration limit, IOException cause) {
-    IOException late = new SocketTimeoutException(what + " within " + limit.toMillis() + " ms");
+  private static IOException late(String what, long begunNanos, IOException cause) {
+    Duration waited = Duration.ofNanos(System.nanoTime() - begunNanos);
+    IOException late = new SocketTimeoutException(what + " within " + waited.toMillis() + " ms");
     late.initCause(cause);
     return late;
   }
@@ -106,14 +106,25 @@ public final class PeerConnection implements AutoCloseable {
    * @throws CallRefusedException if the other node answers that it will not
    */
   public Frame call(Frame request, Duration limit) throws IOException {
-    Deadline deadline = Deadline.start(plain, limit);
+    return call(request, limit, () -> false);
+  }
+
+  /**
+   * Sends a request to a node that may be slow, and waits for its answer.
+   *
+   * @param isWanted says, once the limit is over, whether to go on waiting; must not block
+   * @throws CallRefusedException if the other node answers that it will not
+   */
+  public Frame call(Frame request, Duration limit, BooleanSupplier isWanted) throws IOException {
+    long begunNanos = System.nanoTime();
+    Deadline deadline = Deadline.start(plain, limit, isWanted);
     try (deadline) {
       return exchange(request);
     } catch (CallRefusedException e) {
       throw e;
     } catch (IOException e) {
       Sockets.close(plain);
-      throw deadline.isOver() ? late("no answer of " + name, limit, e) : e;
+      throw deadline.isOver() ? late("no answer of " + name, begunNanos, e) : e;
     }
   }
 

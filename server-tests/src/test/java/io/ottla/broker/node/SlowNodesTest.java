@@ -20,6 +20,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -52,12 +53,12 @@ class SlowNodesTest {
   @BeforeEach
   void layCables() throws IOException {
     CertificateAuthority authority = TestCertificates.copyTo(directory);
-
+    authority.issue("node", List.of("127.0.0.1")); // the shared one names localhost, too
     tls =
         PeerTls.open(
             new PeerFiles(
-                directory.resolve("server.pem"),
-                directory.resolve("server-key.pem"),
+                directory.resolve("node.pem"),
+                directory.resolve("node-key.pem"),
                 authority.certificate()));
     ports = FreePorts.find(3);
     for (int port : ports) {
@@ -82,6 +83,15 @@ class SlowNodesTest {
         starts.submit(() -> nodes.add(Nodes.open(config, () -> stopping, what -> waitsFor = what)));
   }
 
+  private void found() throws IOException {
+    for (int port : ports) {
+      start(port);
+    }
+    Awaitility.await()
+        .atMost(PATIENCE)
+        .until(() -> nodes.size() == 3 && nodes.stream().allMatch(Nodes::isWhole));
+  }
+
   @AfterEach
   void close() throws IOException {
     stopping = true;
@@ -97,17 +107,33 @@ class SlowNodesTest {
   @Test
   void nodesFoundADeploymentAndAgreeThoughEachHandshakeTakesSixSeconds() throws Exception {
     cables.forEach(cable -> cable.slow(Duration.ofSeconds(6), Duration.ZERO));
-    for (int port : ports) {
-      start(port);
-    }
 
-    Awaitility.await()
-        .atMost(PATIENCE)
-        .until(() -> nodes.size() == 3 && nodes.stream().allMatch(Nodes::isWhole));
+    found();
     Nodes follower = nodes.stream().filter(node -> !node.isLeading()).findAny().orElseThrow();
     follower.shareTokens("", "by a follower");
 
     assertThat(follower.view().tokens()).isEqualTo("by a follower");
+  }
+
+  /** Its answer would come before the call's limit, but after that of a command. */
+  @Test
+  void aCallEndsWhenItsNodeFallsSilent() throws Exception {
+    found();
+    Nodes asked = nodes.getLast();
+    BrokerControl fallsSilent =
+        (_, _, _) -> {
+          cables.forEach(cable -> cable.slow(Duration.ofSeconds(12), Duration.ofSeconds(12)));
+          return "a late answer";
+        };
+    asked.brokers().serve(fallsSilent, (_, _) -> List.of(), (_, _) -> Optional.empty());
+
+    String refusal =
+        nodes
+            .getFirst()
+            .brokers()
+            .control(asked.id(), UUID.randomUUID(), 1, BrokerControl.BrokerAction.STOP);
+
+    assertThat(refusal).contains("does not answer");
   }
 
   @Test

@@ -25,6 +25,9 @@ final class NodeCalls implements PeerService {
 
   private static final Duration CALL_LIMIT = Duration.ofSeconds(15);
 
+  /** After this time, a call goes on only while its node is heard. Another one may lead by then. */
+  private static final Duration SILENT_LIMIT = Duration.ofSeconds(2);
+
   private final NodeWatch watch;
   private final Optional<PeerTls> tls;
   private final Map<Integer, CallHandler> answerers = new ConcurrentHashMap<>();
@@ -89,7 +92,12 @@ final class NodeCalls implements PeerService {
       throws IOException {
     requireHeard(node);
     try (PeerConnection connection = watch.open(node, NAME)) {
-      Frame answer = connection.call(call.frame(NodeJson.write(request)), CALL_LIMIT);
+      long endNanos = System.nanoTime() + CALL_LIMIT.toNanos();
+      Frame answer =
+          connection.call(
+              call.frame(NodeJson.write(request)),
+              SILENT_LIMIT,
+              () -> System.nanoTime() - endNanos < 0 && watch.member(node).isPresent());
       return NodeJson.read(answer.body(), type);
     }
   }
