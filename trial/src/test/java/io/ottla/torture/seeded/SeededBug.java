@@ -38,8 +38,8 @@ enum SeededBug {
   PROOF_SKIPPED(
       new Trial.OfDuty(
           "io.ottla.http.server.RelayedRequestsTest#aNodeThatLeadsNoMoreKeepsItsAnswerToItself")),
-  /** A publish whose answer was lost between two nodes is told as not appended. */
-  LOST_ANSWER_TOLD_AS_NOT_APPENDED(new Trial.ThreeNodes(), Anomaly.ABORTED_READ),
+  /** A round whose answer was lost counts as not appended. The node sends it again, or says so. */
+  LOST_ANSWER_TOLD_AS_NOT_APPENDED(new Trial.ThreeNodes(), Anomaly.DUPLICATE, Anomaly.ABORTED_READ),
   /** A publish whose answer was lost between two nodes is sent to the next leader. */
   PUBLISH_PASSED_ON_TWICE(
       new Trial.OfDuty(
