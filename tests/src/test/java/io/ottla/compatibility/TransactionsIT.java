@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.KafkaCluster;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -106,15 +107,20 @@ class TransactionsIT {
     input.forEach(n -> events.withArrayProperty("events").addObject().put("value", n));
     cluster.api().post("/events", events).expect(201);
     Judge copier = Judge.kafkaTool("4.4.0", "TransactionalMessageCopier");
+    // The copier asks for its offset before it fences its predecessor, and gives up after 60 s.
+    // So a killed one's transaction must time out sooner than that.
     String[] arguments =
         ("--input-topic in --input-partition 0 --output-topic out --consumer-group g"
-             + " --transactional-id t --transaction-size 10 --enable-random-aborts --broker-list "
+                + " --transactional-id t --transaction-timeout 30000"
+                + " --transaction-size 10 --enable-random-aborts --broker-list "
                 + cluster.bootstrapServers())
             .split(" ");
     for (int kill = 0; kill < 3; kill++) {
       int before = values("out").size();
-      program = copier.startInto(directory.resolve("copier.log"), arguments);
-      await().atMost(LIMIT).until(() -> values("out").size() > before);
+      Path log = directory.resolve("copier.log");
+      program = copier.startInto(log, arguments);
+      await().atMost(LIMIT).until(() -> !program.isAlive() || values("out").size() > before);
+      assertThat(values("out")).as("after %s", Files.readString(log)).hasSizeGreaterThan(before);
       program.destroyForcibly().waitFor();
     }
     killServer();
