@@ -3,6 +3,7 @@ package io.ottla.benchmarks;
 import io.ottla.benchmarks.BenchTarget.BenchSite;
 import io.ottla.benchmarks.load.LoadLoop;
 import io.ottla.benchmarks.load.LoadResult;
+import io.ottla.benchmarks.load.PositiveCount;
 import io.ottla.benchmarks.load.RequestRing;
 import io.ottla.benchmarks.load.Scenario;
 import io.ottla.testkit.Api;
@@ -34,6 +35,7 @@ final class TransactBench implements Callable<Integer> {
 
   @Option(
       names = "--rounds",
+      converter = PositiveCount.class,
       defaultValue = "8",
       description = "The first ones warm the server up. Default: ${DEFAULT-VALUE}.")
   private int rounds;

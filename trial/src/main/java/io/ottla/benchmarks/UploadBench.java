@@ -1,6 +1,7 @@
 package io.ottla.benchmarks;
 
 import io.ottla.benchmarks.BenchTarget.BenchSite;
+import io.ottla.benchmarks.load.PositiveCount;
 import io.ottla.benchmarks.load.Upload;
 import io.ottla.benchmarks.load.UploadBody;
 import java.io.IOException;
@@ -47,6 +48,7 @@ final class UploadBench implements Callable<Integer> {
 
   @Option(
       names = "--rounds",
+      converter = PositiveCount.class,
       defaultValue = "2",
       description = "The first one warms the server up. Default: ${DEFAULT-VALUE}.")
   private int rounds;

@@ -1,5 +1,6 @@
 package io.ottla.benchmarks.nodes;
 
+import io.ottla.benchmarks.load.PositiveCount;
 import io.ottla.benchmarks.nodes.NodesScores.NodesFigures;
 import io.ottla.benchmarks.nodes.SpreadLoad.TimedAck;
 import io.ottla.testkit.Api;
@@ -43,6 +44,7 @@ public final class NodesBench implements Callable<Integer> {
 
   @Option(
       names = "--nodes",
+      converter = PositiveCount.class,
       split = ",",
       defaultValue = "3,6,9",
       description = "Multiples of three. Default: ${DEFAULT-VALUE}.")
@@ -50,6 +52,7 @@ public final class NodesBench implements Callable<Integer> {
 
   @Option(
       names = "--rate",
+      converter = PositiveCount.class,
       defaultValue = "2000",
       description =
           "Events per second and node, while the work is counted. Default: ${DEFAULT-VALUE}.")
@@ -65,6 +68,7 @@ public final class NodesBench implements Callable<Integer> {
 
   @Option(
       names = "--seconds",
+      converter = PositiveCount.class,
       defaultValue = "10",
       description =
           "The time of each measurement, and half that of a warm-up. Default: ${DEFAULT-VALUE}.")
@@ -72,6 +76,7 @@ public final class NodesBench implements Callable<Integer> {
 
   @Option(
       names = "--rounds",
+      converter = PositiveCount.class,
       defaultValue = "3",
       description = "How often each number of nodes has its turn. Default: ${DEFAULT-VALUE}.")
   private int rounds;

@@ -47,6 +47,16 @@ final class NodesScores {
             .toList());
   }
 
+  /** Returns the work per event of the busiest node, as a part of that with {@code base} nodes. */
+  double workRatio(int nodes, int base, String protocol) {
+    return busiestMicros(nodes, protocol) / busiestMicros(base, protocol);
+  }
+
+  /** Returns the rate per held node, as a part of that with {@code base} nodes. */
+  double ofLinear(int nodes, int base, String protocol) {
+    return (heldRate(nodes, protocol) / nodes) / (heldRate(base, protocol) / base);
+  }
+
   /** Prints the medians, each beside its ratio to that of the first number of nodes. */
   void print(List<Integer> counts) {
     int base = counts.getFirst();
@@ -56,16 +66,14 @@ final class NodesScores {
     System.out.println("nodes protocol  busiest us/event  ratio  held events/s  of linear");
     for (String protocol : all.stream().map(NodesFigures::protocol).distinct().toList()) {
       for (int nodes : counts) {
-        double micros = busiestMicros(nodes, protocol);
-        double rate = heldRate(nodes, protocol);
         System.out.printf(
             "%5d %-8s %17.1f %6.2f %,14.0f %10.2f%n",
             nodes,
             protocol,
-            micros,
-            micros / busiestMicros(base, protocol),
-            rate,
-            (rate / nodes) / (heldRate(base, protocol) / base));
+            busiestMicros(nodes, protocol),
+            workRatio(nodes, base, protocol),
+            heldRate(nodes, protocol),
+            ofLinear(nodes, base, protocol));
       }
     }
   }

@@ -1,5 +1,6 @@
 package io.ottla.benchmarks.race;
 
+import io.ottla.benchmarks.load.PositiveCount;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,7 +52,11 @@ public final class RaceBench implements Callable<Integer> {
               + " (Ottla's own client). Default: all.")
   private Set<Entrant> entrants = EnumSet.allOf(Entrant.class);
 
-  @Option(names = "--rounds", defaultValue = "3", description = "Default: ${DEFAULT-VALUE}.")
+  @Option(
+      names = "--rounds",
+      converter = PositiveCount.class,
+      defaultValue = "3",
+      description = "Default: ${DEFAULT-VALUE}.")
   private int rounds;
 
   @Option(
