@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -119,21 +120,35 @@ class SlowNodesTest {
   @Test
   void aCallEndsWhenItsNodeFallsSilent() throws Exception {
     found();
-    Nodes asked = nodes.getLast();
     BrokerControl fallsSilent =
         (_, _, _) -> {
           cables.forEach(cable -> cable.slow(Duration.ofSeconds(12), Duration.ofSeconds(12)));
           return "a late answer";
         };
-    asked.brokers().serve(fallsSilent, (_, _) -> List.of(), (_, _) -> Optional.empty());
 
-    String refusal =
-        nodes
-            .getFirst()
-            .brokers()
-            .control(asked.id(), UUID.randomUUID(), 1, BrokerControl.BrokerAction.STOP);
+    assertThat(answerOf(fallsSilent)).contains("does not answer", "no answer of");
+  }
 
-    assertThat(refusal).contains("does not answer");
+  @Test
+  void aCallWaitsForASlowNodeThatIsHeard() throws Exception {
+    found();
+    BrokerControl slow =
+        (_, _, _) ->
+            new CompletableFuture<String>()
+                .completeOnTimeout("a late answer", 5, TimeUnit.SECONDS)
+                .join();
+
+    assertThat(answerOf(slow)).isEqualTo("a late answer");
+  }
+
+  /** Has one node call another, which answers with the given control. */
+  private String answerOf(BrokerControl control) {
+    Nodes asked = nodes.getLast();
+    asked.brokers().serve(control, (_, _) -> List.of(), (_, _) -> Optional.empty());
+    return nodes
+        .getFirst()
+        .brokers()
+        .control(asked.id(), UUID.randomUUID(), 1, BrokerControl.BrokerAction.STOP);
   }
 
   @Test
