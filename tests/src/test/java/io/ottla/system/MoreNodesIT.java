@@ -17,9 +17,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -290,6 +292,8 @@ class MoreNodesIT {
   }
 
   private void awaitBalance(NumberedLoad load, int count, long begunNanos) throws Exception {
+    // A second request could reach a node that has not heard the size of a moved broker yet.
+    AtomicReference<JsonNode> balanced = new AtomicReference<>();
     Awaitility.await()
         .atMost(LONG)
         .pollInterval(Duration.ofMillis(300))
@@ -307,10 +311,11 @@ class MoreNodesIT {
                   .hasSize(count)
                   .allMatch(
                       size -> size <= Math.ceilDiv(brokers, count) && size >= brokers / count);
+              balanced.set(all);
             });
     double seconds = (System.nanoTime() - begunNanos) / 1e9;
     long movedBytes = 0;
-    for (JsonNode node : load.ask(api -> api.get("/node")).expect(200).required("nodes")) {
+    for (JsonNode node : Objects.requireNonNull(balanced.get()).required("nodes")) {
       int id = node.required("id").asInt();
       for (JsonNode broker : node.required("brokers")) {
         Integer before = homes.put(broker.required("id").asInt(), id);
