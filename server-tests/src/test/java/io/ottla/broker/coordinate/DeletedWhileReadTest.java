@@ -15,11 +15,15 @@ import io.ottla.broker.fetch.FetchRequest;
 import io.ottla.broker.fetch.FetchResult;
 import io.ottla.broker.poll.PollEvents.PollRequest;
 import io.ottla.broker.poll.PollEvents.PollResult;
+import io.ottla.broker.serve.ServingCluster;
+import io.ottla.broker.serve.TopicDirectory;
 import io.ottla.broker.stream.EventStream;
 import io.ottla.broker.stream.EventStream.StreamPart;
+import io.ottla.loop.Activity;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
@@ -100,6 +104,45 @@ class DeletedWhileReadTest {
       value(new Topics(it.deployment.deployment()).delete(Optional.empty(), "t"));
 
       waits.endWith(RefusalCode.TOPIC_NOT_FOUND);
+    }
+  }
+
+  @Test
+  void ofATopicWhileTheTimerOfGroupsIsLate() throws Exception {
+    it.coordinators.close();
+    var directory = new IdleAtOnce(it.deployment.deployment(), new Activity(Duration.ZERO));
+    it = Consuming.over(it.deployment, directory);
+    try (Waits waits = new Waits()) {
+      waits.awaitPoll();
+      // After this first sweep, nothing is due: the test's clock stands still.
+      it.coordinators.endSessions(directory.clusters().getFirst(), "consumer-" + waits.id);
+
+      value(new Topics(it.deployment.deployment()).delete(Optional.empty(), "t"));
+
+      waits.endWith(RefusalCode.TOPIC_NOT_FOUND);
+    }
+  }
+
+  /** A deployment as a timer sees it that is held up for seconds: idle again after each note. */
+  private record IdleAtOnce(TopicDirectory real, Activity activity) implements TopicDirectory {
+    @Override
+    public Answer<ServingCluster> cluster(Optional<String> cluster) {
+      return real.cluster(cluster);
+    }
+
+    @Override
+    public Answer<TopicRef> topic(Optional<String> cluster, String topic) {
+      return real.topic(cluster, topic);
+    }
+
+    @Override
+    public Optional<ServingCluster> clusterOfId(long id) {
+      return real.clusterOfId(id);
+    }
+
+    @Override
+    public List<ServingCluster> clusters() {
+      return real.clusters();
     }
   }
 

@@ -103,11 +103,14 @@ public final class GroupCoordinators implements AutoCloseable {
         _ -> new CoordinatorRunner(directory, cluster, dataGroup, clocks.apply(cluster)));
   }
 
-  /** Ticks after a pause. While the deployment is idle, it ticks only when something is due. */
+  /**
+   * Ticks after a pause, which is longer while the deployment is idle. Every sleep ends in a tick:
+   * a timer that was held up finds the deployment idle again, although a topic may have changed.
+   */
   private boolean turn() throws InterruptedException {
     Thread.sleep(TICK);
     Activity activity = directory.activity();
-    while (!closed && activity.isIdle() && untilDue().isPositive()) {
+    if (!closed && activity.isIdle()) {
       activity.sleepWhileIdle(untilDue());
     }
     if (!closed) {
