@@ -21,7 +21,7 @@ import org.awaitility.core.ConditionTimeoutException;
  * looked for. The leading node stands still until another one leads, and goes on; the next two are
  * killed. In the end everything is judged. Immutable.
  *
- * @param jvmOptions Java's options that bring the agent; empty for nodes without a bug
+ * @param jvmOptions Java's options that bring the agent, with its fault and its bug
  * @param sought the anomalies that end it early; others are noted only
  */
 public record SeededNodesRun(

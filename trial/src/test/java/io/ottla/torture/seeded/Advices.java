@@ -9,6 +9,7 @@ import io.ottla.log.batch.StoredRecord;
 import io.ottla.log.segment.ReadResult;
 import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
 import java.io.IOException;
+import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
@@ -169,6 +170,16 @@ final class Advices {
         throws IOException {
       Mutations.writeUnforced(disk, path, bytes);
       return true;
+    }
+  }
+
+  /** A fault, and no bug: the leader has dealt with a round, and its answer does not arrive. */
+  static final class LoseAnswer {
+    @Advice.OnMethodExit
+    static void exit(@Advice.Argument(1) Enum<?> call) throws IOException {
+      if (call.name().equals("ROUND") && Mutations.losesAnswer()) {
+        throw new SocketException("the answer is lost");
+      }
     }
   }
 

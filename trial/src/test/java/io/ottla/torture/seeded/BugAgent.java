@@ -21,6 +21,13 @@ import net.bytebuddy.matcher.ElementMatcher;
 
 /** Puts one bug into the server that it starts with: {@code -javaagent:agent.jar=BUG,DATA}. */
 public final class BugAgent {
+  /**
+   * The argument for a fault instead of a bug: a node loses some answers to its rounds. A kill
+   * seldom falls between a round's commit and its answer.
+   */
+  static final String LOSE_ANSWERS = "lose-answers";
+
+  private static final String LEADER_LINE = "io.ottla.broker.distant.LeaderLine";
   private static final String LOG = "io.ottla.log.";
   private static final String BATCH = "io.ottla.log.batch.";
   private static final String STORE = "io.ottla.broker.store.";
@@ -34,6 +41,10 @@ public final class BugAgent {
   private BugAgent() {}
 
   public static void premain(String arguments, Instrumentation instrumentation) throws IOException {
+    if (arguments.equals(LOSE_ANSWERS)) {
+      put(instrumentation, LEADER_LINE, named("call"), Advices.LoseAnswer.class);
+      return;
+    }
     int comma = arguments.indexOf(',');
     SeededBug bug = SeededBug.valueOf(arguments.substring(0, comma));
     if (bug == SeededBug.JOURNALS_TAIL_CUT_AT_START) {
@@ -115,7 +126,7 @@ public final class BugAgent {
               named("stillLeads").or(named("proveLeaders")),
               Advices.Yes.class);
       case LOST_ANSWER_TOLD_AS_NOT_APPENDED ->
-          put(in, "io.ottla.broker.distant.LeaderLine", named("submit"), Advices.NeverSent.class);
+          put(in, LEADER_LINE, named("submit"), Advices.NeverSent.class);
       case PUBLISH_PASSED_ON_TWICE -> put(in, relay, named("isRead"), Advices.Yes.class);
       default -> installForDuties(bug, in);
     }

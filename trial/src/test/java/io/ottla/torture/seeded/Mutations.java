@@ -30,6 +30,7 @@ import java.util.function.LongUnaryOperator;
  */
 public final class Mutations {
   static final String FIRED = "seeded bug fired";
+  static final String ANSWER_LOST = "seeded fault lost an answer";
 
   private static final long TEN_YEARS_MS = 315_360_000_000L;
 
@@ -92,6 +93,15 @@ public final class Mutations {
   /** One time of so many. */
   public static boolean chance(int oneIn) {
     return ThreadLocalRandom.current().nextInt(oneIn) == 0;
+  }
+
+  /** Chooses one answer of fifty, and says so each time. */
+  public static boolean losesAnswer() {
+    boolean loses = chance(50);
+    if (loses) {
+      System.out.println(ANSWER_LOST);
+    }
+    return loses;
   }
 
   public static void appendAgain(Object changed, ByteBuffer batch, int epoch, long time)

@@ -42,9 +42,8 @@ class SeededBugsIT {
     List<String> free = new ArrayList<>();
     System.out.printf("seed %d%n%-36s %s%n", seed, "bug", "convicted by");
     for (SeededBug bug : chosen()) {
-      String option = "-javaagent:" + agent + "=" + bug + ",DATA";
       try {
-        Verdict verdict = tried(bug, option);
+        Verdict verdict = tried(bug, agent);
         System.out.printf(
             "%-36s %s%s%n", bug, verdict.by(), verdict.hasFired() ? "" : " (did not fire)");
         if (!verdict.isGuilty() || !verdict.hasFired()) {
@@ -75,14 +74,17 @@ class SeededBugsIT {
     }
   }
 
-  private Verdict tried(SeededBug bug, String option) throws IOException, InterruptedException {
+  private Verdict tried(SeededBug bug, Path agent) throws IOException, InterruptedException {
+    String option = option(agent, bug + ",DATA");
     return switch (bug.trial()) {
       case Trial.OneServer _ ->
           Verdict.of(
               bug, new SeededRun(seed, directory, option, bug.events(), bug.convictedBy()).run());
-      case Trial.ThreeNodes _ ->
-          Verdict.of(
-              bug, new SeededNodesRun(seed, directory, List.of(option), bug.convictedBy()).run());
+      case Trial.ThreeNodes _ -> {
+        List<String> options = List.of(option(agent, BugAgent.LOSE_ANSWERS), option);
+        yield Verdict.of(
+            bug, new SeededNodesRun(seed, directory, options, bug.convictedBy()).run());
+      }
       case Trial.OfDuty(String test) -> {
         DutyTest duty = new DutyTest(Path.of(".."), test);
         DutyTest.Ended innocent = duty.run(Optional.empty());
@@ -98,14 +100,22 @@ class SeededBugsIT {
 
   /** The attack that convicts nodes with a bug. It takes a minute, and more on a busy machine. */
   @Test
-  void nodesWithoutABugAreAcquitted() throws IOException, InterruptedException {
+  void nodesWithoutABugAreAcquitted() throws IOException, InterruptedException, URISyntaxException {
     assumeThat(names()).as("-Dottla.bugs=all asks for this").isEqualTo(ALL);
+    List<String> options = List.of(option(agentJar(directory), BugAgent.LOSE_ANSWERS));
 
-    SeededRun.Ended ended = new SeededNodesRun(seed, directory, List.of(), Set.of()).run();
+    SeededRun.Ended ended = new SeededNodesRun(seed, directory, options, Set.of()).run();
 
+    long lost = ended.log().lines().filter(Mutations.ANSWER_LOST::equals).count();
+    System.out.printf("nodes without a bug lost %d answers%n", lost);
+    assertThat(lost).as("lost answers").isPositive();
     assertThat(ended.findings().lines())
         .as("seed %d; that a node is slow convicts no bug either", seed)
         .allMatch(line -> line.startsWith(Anomaly.NOT_HEALED.title()));
+  }
+
+  private static String option(Path agent, String arguments) {
+    return "-javaagent:" + agent + "=" + arguments;
   }
 
   private static String names() {

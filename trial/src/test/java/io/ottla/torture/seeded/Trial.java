@@ -5,7 +5,7 @@ sealed interface Trial {
   /** In a server of one process, which is attacked from outside. */
   record OneServer() implements Trial {}
 
-  /** In each of three nodes, which are attacked from outside. */
+  /** In each of three nodes, which are attacked from outside and lose some answers. */
   record ThreeNodes() implements Trial {}
 
   /**
