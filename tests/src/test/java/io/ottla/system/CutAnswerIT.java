@@ -72,7 +72,7 @@ class CutAnswerIT {
           .as("seed %d", seed)
           .isEqualTo(whole.required("events"));
     }
-    JsonNode next = api.get(continued(consumer, whole.required("cursor").asString())).expect(200);
+    JsonNode next = poll(continued(consumer, whole.required("cursor").asString()));
     assertThat(next.required("events").size()).isEqualTo(EVENTS - 400);
   }
 
@@ -102,7 +102,8 @@ class CutAnswerIT {
     String path = "/events?consumer_id=" + consumer + "&max_events=1000";
 
     for (int cut = 0; cut < CUTS; cut++) {
-      cut(path, Map.of());
+      // The first byte shows that the poll is over. A late one could take the events after a seek.
+      cutAt(Math.max(1, anyCutBytes()), path, Map.of());
       api.post("/consumer/" + consumer + "/seek", Api.object().put("to", "earliest")).expect(200);
     }
 
@@ -156,12 +157,25 @@ class CutAnswerIT {
   }
 
   /** Every fourth cut is within the head. */
+  private int anyCutBytes() {
+    return random.nextInt(4) == 0 ? random.nextInt(120) : random.nextInt(20_000);
+  }
+
   private void cut(String path, Map<String, String> headers) throws IOException {
-    int limitBytes = random.nextInt(4) == 0 ? random.nextInt(120) : random.nextInt(20_000);
+    cutAt(anyCutBytes(), path, headers);
+  }
+
+  /** Each request that began late may supersede one other, also one that is cut. */
+  private void cutAt(int limitBytes, String path, Map<String, String> headers) throws IOException {
     byte[] read = CutConnection.get(SERVER.url(), path, headers, limitBytes, random.nextBoolean());
     late += read.length == 0 ? 1 : 0;
     if (read.length > 12) {
-      assertThat(new String(read, 0, 12, StandardCharsets.US_ASCII)).isEqualTo("HTTP/1.1 200");
+      String status = new String(read, 0, 12, StandardCharsets.US_ASCII);
+      if (status.equals("HTTP/1.1 " + SUPERSEDED) && late > 0) {
+        late--;
+      } else {
+        assertThat(status).as("seed %d", seed).isEqualTo("HTTP/1.1 200");
+      }
     }
   }
 
