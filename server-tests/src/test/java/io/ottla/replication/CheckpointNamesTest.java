@@ -2,13 +2,13 @@ package io.ottla.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.disk.Disk.OpenMode;
-import io.ottla.disk.ForgetfulDisk;
+import io.ottla.platform.disk.Disk.OpenMode;
+import io.ottla.platform.disk.ForgetfulDisk;
 import io.ottla.replication.StartedReplicas.Started;
-import io.ottla.replication.group.Checkpoint;
-import io.ottla.replication.group.CheckpointStore;
-import io.ottla.replication.group.GroupSpec;
-import io.ottla.replication.group.ReplicaFiles;
+import io.ottla.replication.api.Checkpoint;
+import io.ottla.replication.api.CheckpointStore;
+import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.api.ReplicaFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -2,12 +2,12 @@ package io.ottla.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.disk.Disk;
-import io.ottla.disk.SystemDisk;
-import io.ottla.replication.group.GroupSpec;
-import io.ottla.replication.group.ReplicaFiles;
-import io.ottla.replication.journal.AckNotes;
-import io.ottla.replication.journal.CutNote;
+import io.ottla.platform.disk.Disk;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.api.ReplicaFiles;
+import io.ottla.replication.journal.AckWatermarks;
+import io.ottla.replication.journal.TruncationMarker;
 import io.ottla.replication.journal.JournalNames;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -34,7 +34,7 @@ class CutJournalTest {
     Files.createDirectories(journal);
     Files.write(journal.resolve("log_inprogress_0"), JournalScanTest.file(0, 6));
     Files.writeString(journal.resolve("raft-meta"), "term=2\nvotedFor=\n");
-    try (AckNotes notes = AckNotes.open(disk, directory, 1)) {
+    try (AckWatermarks notes = AckWatermarks.open(disk, directory, 1)) {
       notes.change(spec.id(), note -> note.withEnd(TermIndex.valueOf(1, 6)));
     }
   }
@@ -75,10 +75,10 @@ class CutJournalTest {
     names.willCut(6).get();
 
     names.force(5);
-    assertThat(CutNote.read(disk, journal)).isPresent();
+    assertThat(TruncationMarker.read(disk, journal)).isPresent();
 
     names.force(6);
-    assertThat(CutNote.read(disk, journal)).isEmpty();
+    assertThat(TruncationMarker.read(disk, journal)).isEmpty();
     assertThat(loss()).isPresent();
   }
 
@@ -89,7 +89,7 @@ class CutJournalTest {
     JournalNames names = JournalNames.open(disk, journal);
     names.force(6);
 
-    assertThat(CutNote.read(disk, journal)).isEmpty();
+    assertThat(TruncationMarker.read(disk, journal)).isEmpty();
   }
 
   @Test
@@ -97,20 +97,20 @@ class CutJournalTest {
     JournalNames names = JournalNames.open(disk, journal);
     names.willCut(6).get();
     var later = names.willCut(8);
-    assertThat(CutNote.read(disk, journal)).contains(new CutNote(6, 2));
+    assertThat(TruncationMarker.read(disk, journal)).contains(new TruncationMarker(6, 2));
 
     names.force(9);
-    assertThat(CutNote.read(disk, journal)).contains(new CutNote(8, 2));
+    assertThat(TruncationMarker.read(disk, journal)).contains(new TruncationMarker(8, 2));
 
     later.get();
     names.force(8);
-    assertThat(CutNote.read(disk, journal)).isEmpty();
+    assertThat(TruncationMarker.read(disk, journal)).isEmpty();
   }
 
   @Test
   void anOldCopyOfTheNoteExcusesNoLaterLoss() throws Exception {
     JournalNames.open(disk, journal).willCut(6).get();
-    try (AckNotes notes = AckNotes.open(disk, directory, 1)) {
+    try (AckWatermarks notes = AckWatermarks.open(disk, directory, 1)) {
       notes.change(spec.id(), note -> note.withEnd(TermIndex.valueOf(2, 9)));
     }
 

@@ -1,7 +1,7 @@
 package io.ottla.replication;
 
-import io.ottla.disk.SystemDisk;
-import io.ottla.replication.group.ReplicaFiles;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.replication.api.ReplicaFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

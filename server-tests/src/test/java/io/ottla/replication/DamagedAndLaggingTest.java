@@ -2,7 +2,7 @@ package io.ottla.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.replication.journal.AckNotes;
+import io.ottla.replication.journal.AckWatermarks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,8 +46,8 @@ class DamagedAndLaggingTest {
         .pollInterval(Duration.ofMillis(20))
         .until(
             () -> {
-              try (AckNotes notes =
-                  AckNotes.open(cluster.disk, cluster.brokerDirectory(id), 100 + id)) {
+              try (AckWatermarks notes =
+                  AckWatermarks.open(cluster.disk, cluster.brokerDirectory(id), 100 + id)) {
                 return notes.of(cluster.network.spec(1).id()).orElseThrow().end().getIndex()
                     >= applied;
               }

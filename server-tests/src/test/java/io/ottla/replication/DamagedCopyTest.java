@@ -2,8 +2,8 @@ package io.ottla.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.replication.group.ReplicatedState;
-import io.ottla.replication.group.ReplicationSettings;
+import io.ottla.replication.api.ReplicatedState;
+import io.ottla.replication.api.ReplicationSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

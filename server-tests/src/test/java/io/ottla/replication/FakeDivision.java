@@ -1,13 +1,13 @@
 package io.ottla.replication;
 
-import io.ottla.disk.SystemDisk;
-import io.ottla.replication.group.FailureListener;
-import io.ottla.replication.group.GroupSpec;
-import io.ottla.replication.group.ReplicatedState;
-import io.ottla.replication.group.ReplicationSettings;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.replication.api.FailureListener;
+import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.api.ReplicatedState;
+import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.journal.Envelope;
-import io.ottla.replication.network.ClusterNetwork;
-import io.ottla.replication.network.RaftSettings;
+import io.ottla.replication.transport.ClusterNetwork;
+import io.ottla.replication.transport.RaftSettings;
 import io.ottla.replication.replica.GroupReplica;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;

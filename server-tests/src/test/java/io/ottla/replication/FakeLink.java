@@ -1,11 +1,11 @@
 package io.ottla.replication;
 
-import io.ottla.loop.Chores.Chore;
-import io.ottla.replication.group.GroupSpec;
-import io.ottla.replication.group.ReplicaStatus;
-import io.ottla.replication.network.BrokerLink;
-import io.ottla.replication.network.ReplicaSource;
-import io.ottla.replication.network.ReplicaSource.Needed;
+import io.ottla.platform.concurrent.IoScheduler.Chore;
+import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.api.ReplicaStatus;
+import io.ottla.replication.transport.BrokerLink;
+import io.ottla.replication.transport.ReplicaSource;
+import io.ottla.replication.transport.ReplicaSource.Needed;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package io.ottla.replication;
 
-import io.ottla.disk.Disk;
-import io.ottla.disk.SystemDisk;
+import io.ottla.platform.disk.Disk;
+import io.ottla.platform.disk.SystemDisk;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;

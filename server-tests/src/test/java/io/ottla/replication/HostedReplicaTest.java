@@ -2,10 +2,10 @@ package io.ottla.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.replication.group.GroupSpec;
-import io.ottla.replication.group.ReplicatedState;
-import io.ottla.replication.network.ClusterNetwork;
-import io.ottla.replication.network.ReplicaSource.Needed;
+import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.api.ReplicatedState;
+import io.ottla.replication.transport.ClusterNetwork;
+import io.ottla.replication.transport.ReplicaSource.Needed;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;

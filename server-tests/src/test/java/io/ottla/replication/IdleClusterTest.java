@@ -3,7 +3,7 @@ package io.ottla.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.replication.group.ReplicationGroup.Leadership;
+import io.ottla.replication.api.ReplicationGroup.Leadership;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;

@@ -2,7 +2,7 @@ package io.ottla.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.replication.group.ReplicationSettings;
+import io.ottla.replication.api.ReplicationSettings;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.awaitility.Awaitility;

@@ -4,11 +4,11 @@ import static net.bytebuddy.matcher.ElementMatchers.named;
 import static net.bytebuddy.matcher.ElementMatchers.takesArgument;
 import static net.bytebuddy.matcher.ElementMatchers.takesArguments;
 
-import io.ottla.disk.Disk;
-import io.ottla.disk.Disk.OpenMode;
-import io.ottla.disk.DiskFile;
-import io.ottla.disk.ForgetfulDisk;
-import io.ottla.replication.network.LinkRpc;
+import io.ottla.platform.disk.Disk;
+import io.ottla.platform.disk.Disk.OpenMode;
+import io.ottla.platform.disk.DiskFile;
+import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.replication.transport.LinkRpc;
 import io.ottla.replication.replica.GroupReplica;
 import java.io.File;
 import java.io.IOException;

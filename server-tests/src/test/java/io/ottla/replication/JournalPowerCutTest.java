@@ -2,8 +2,8 @@ package io.ottla.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.disk.ForgetfulDisk;
-import io.ottla.disk.MirroredDisk;
+import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.MirroredDisk;
 import io.ottla.replication.StartedReplicas.Started;
 import java.io.IOException;
 import java.nio.file.Path;

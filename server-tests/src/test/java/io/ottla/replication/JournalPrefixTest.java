@@ -2,10 +2,10 @@ package io.ottla.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.disk.SystemDisk;
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.journal.JournalPrefix;
 import io.ottla.replication.journal.JournalScan;
-import io.ottla.replication.journal.Judged;
+import io.ottla.replication.journal.JournalStatus;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -78,7 +78,7 @@ class JournalPrefixTest {
       JournalPrefix found = JournalPrefix.find(DISK, journal, checkpoint);
       Path copy = Files.createDirectories(directory.resolve(round + "/copy/current"));
       found.write(copy);
-      Judged judged = JournalScan.judge(DISK, journal, checkpoint);
+      JournalStatus judged = JournalScan.judge(DISK, journal, checkpoint);
 
       assertThat(found.damage().isPresent())
           .as("%s found=%s judged=%s", what, found.damage(), judged)
@@ -86,7 +86,7 @@ class JournalPrefixTest {
       if (judged.loss().isEmpty()) {
         assertThat(found.end()).as(what).isEqualTo(judged.end());
       }
-      Judged copied = JournalScan.judge(DISK, copy, checkpoint);
+      JournalStatus copied = JournalScan.judge(DISK, copy, checkpoint);
       assertThat(copied.loss()).as("copy: %s", what).isEmpty();
       assertThat(copied.end()).as("copy: %s", what).isEqualTo(found.end());
       DISK.deleteTree(journal.getParent());

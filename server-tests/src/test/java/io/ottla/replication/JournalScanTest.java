@@ -2,13 +2,13 @@ package io.ottla.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.disk.Disk;
-import io.ottla.disk.SystemDisk;
-import io.ottla.replication.group.ReplicaFiles;
-import io.ottla.replication.group.ReplicationSettings;
+import io.ottla.platform.disk.Disk;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.replication.api.ReplicaFiles;
+import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.journal.Envelope;
 import io.ottla.replication.journal.JournalScan;
-import io.ottla.replication.journal.Judged;
+import io.ottla.replication.journal.JournalStatus;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -44,7 +44,7 @@ class JournalScanTest {
     }
   }
 
-  private static Judged judge(Path journal, long checkpointIndex) throws IOException {
+  private static JournalStatus judge(Path journal, long checkpointIndex) throws IOException {
     return JournalScan.judge(
         DISK,
         journal,
@@ -97,7 +97,7 @@ class JournalScanTest {
 
     assertThat(judge(journal, -1).loss()).isEmpty();
     assertThat(judge(journal, 5).end().getIndex()).isBetween(15L, 25L);
-    Judged short38 = judge(journal, 38);
+    JournalStatus short38 = judge(journal, 38);
     assertThat(short38.loss()).isEmpty();
     assertThat(short38.empty()).isTrue();
     assertThat(short38.end().getIndex()).isEqualTo(38);
@@ -114,7 +114,7 @@ class JournalScanTest {
     Files.write(file, bytes);
 
     assertThat(judge(journal, 2).loss()).isPresent();
-    Judged mended = judge(journal, 20);
+    JournalStatus mended = judge(journal, 20);
 
     assertThat(mended.loss()).isEmpty();
     assertThat(mended.end().getIndex()).isEqualTo(last);
@@ -134,7 +134,7 @@ class JournalScanTest {
       byte[] begun = Arrays.copyOf("RaftLog1".getBytes(StandardCharsets.US_ASCII), bytes);
       Files.write(journal.resolve("log_inprogress_2"), begun);
 
-      Judged judged = judge(journal, 1);
+      JournalStatus judged = judge(journal, 1);
 
       assertThat(judged.loss()).as("%d bytes", bytes).isEmpty();
       assertThat(judged.empty()).as("%d bytes", bytes).isFalse();
@@ -170,7 +170,7 @@ class JournalScanTest {
     for (int checkpoint = -1; checkpoint <= 1; checkpoint++) {
       Path journal = halfCut(0);
 
-      Judged judged = judge(journal, checkpoint);
+      JournalStatus judged = judge(journal, checkpoint);
 
       assertThat(judged.loss()).as("checkpoint %d", checkpoint).isEmpty();
       assertThat(judged.end()).isEqualTo(TermIndex.valueOf(1, 2));
@@ -185,7 +185,7 @@ class JournalScanTest {
     for (int checkpoint = -1; checkpoint <= 2; checkpoint++) {
       Path journal = halfCut(2);
 
-      Judged judged = judge(journal, checkpoint);
+      JournalStatus judged = judge(journal, checkpoint);
 
       assertThat(judged.loss()).as("checkpoint %d", checkpoint).isEmpty();
       assertThat(judged.end()).isEqualTo(TermIndex.valueOf(1, 3));
@@ -222,7 +222,7 @@ class JournalScanTest {
       Files.write(journal.resolve("log_" + first + "-" + (first + 1)), bytes);
     }
 
-    Judged judged = judge(journal, 3);
+    JournalStatus judged = judge(journal, 3);
 
     assertThat(judged.loss()).isEmpty();
     assertThat(judged.empty()).isTrue();
@@ -238,7 +238,7 @@ class JournalScanTest {
     byte[] bytes = intact.clone();
     bytes[3_000] ^= 1;
     Files.write(file, bytes);
-    Judged mended = judge(journal, 20);
+    JournalStatus mended = judge(journal, 20);
     Files.move(journal.resolve("log_inprogress_21"), journal.resolve("mended-log_inprogress_21"));
     Files.write(file, bytes);
 

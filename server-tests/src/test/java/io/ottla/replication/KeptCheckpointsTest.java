@@ -3,10 +3,10 @@ package io.ottla.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.disk.SystemDisk;
-import io.ottla.replication.group.Checkpoint;
-import io.ottla.replication.group.ReplicaFiles;
-import io.ottla.replication.group.ReplicationSettings;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.replication.api.Checkpoint;
+import io.ottla.replication.api.ReplicaFiles;
+import io.ottla.replication.api.ReplicationSettings;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -2,8 +2,8 @@ package io.ottla.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.disk.SystemDisk;
-import io.ottla.replication.group.ReplicationSettings;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.replication.api.ReplicationSettings;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.awaitility.Awaitility;

@@ -2,10 +2,10 @@ package io.ottla.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.disk.Disk;
-import io.ottla.disk.DiskFile;
-import io.ottla.disk.SystemDisk;
-import io.ottla.replication.group.ReplicationSettings;
+import io.ottla.platform.disk.Disk;
+import io.ottla.platform.disk.DiskFile;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.replication.api.ReplicationSettings;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;

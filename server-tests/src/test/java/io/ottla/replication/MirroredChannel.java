@@ -1,6 +1,6 @@
 package io.ottla.replication;
 
-import io.ottla.disk.DiskFile;
+import io.ottla.platform.disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.MappedByteBuffer;

@@ -2,13 +2,13 @@ package io.ottla.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.disk.SystemDisk;
-import io.ottla.replication.group.ReplicaFiles;
-import io.ottla.replication.group.ReplicaStatus;
-import io.ottla.replication.group.ReplicatedState;
-import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
-import io.ottla.replication.group.ReplicationSettings;
-import io.ottla.replication.journal.AckNotes;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.replication.api.ReplicaFiles;
+import io.ottla.replication.api.ReplicaStatus;
+import io.ottla.replication.api.ReplicatedState;
+import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.journal.AckWatermarks;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -247,7 +247,7 @@ class RebuildTest {
   }
 
   private static Optional<TermIndex> notedOfItself(TestCluster cluster, int id) throws IOException {
-    return AckNotes.look(cluster.disk, cluster.brokerDirectory(id), cluster.network.spec(1).id())
+    return AckWatermarks.look(cluster.disk, cluster.brokerDirectory(id), cluster.network.spec(1).id())
         .map(note -> note.members().get(id));
   }
 

@@ -2,9 +2,9 @@ package io.ottla.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.replication.group.ReplicaStatus;
-import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
-import io.ottla.replication.group.ReplicationSettings;
+import io.ottla.replication.api.ReplicaStatus;
+import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationSettings;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;

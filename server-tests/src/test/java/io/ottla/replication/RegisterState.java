@@ -1,10 +1,10 @@
 package io.ottla.replication;
 
-import io.ottla.disk.Disk;
-import io.ottla.disk.Disk.OpenMode;
-import io.ottla.disk.DiskFile;
-import io.ottla.replication.group.Entry;
-import io.ottla.replication.group.ReplicatedState;
+import io.ottla.platform.disk.Disk;
+import io.ottla.platform.disk.Disk.OpenMode;
+import io.ottla.platform.disk.DiskFile;
+import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.ReplicatedState;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -2,16 +2,16 @@ package io.ottla.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.disk.Disk;
-import io.ottla.disk.SystemDisk;
-import io.ottla.replication.group.Checkpoint;
-import io.ottla.replication.group.CheckpointStore;
-import io.ottla.replication.group.Entry;
-import io.ottla.replication.group.GroupSpec;
-import io.ottla.replication.group.ReplicaFiles;
-import io.ottla.replication.group.ReplicatedState;
-import io.ottla.replication.network.ClusterNetwork;
-import io.ottla.replication.network.RaftBrokerConfig;
+import io.ottla.platform.disk.Disk;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.replication.api.Checkpoint;
+import io.ottla.replication.api.CheckpointStore;
+import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.api.ReplicaFiles;
+import io.ottla.replication.api.ReplicatedState;
+import io.ottla.replication.transport.ClusterNetwork;
+import io.ottla.replication.transport.RaftBrokerConfig;
 import io.ottla.replication.replica.GroupReplica;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,17 +1,17 @@
 package io.ottla.replication;
 
-import io.ottla.disk.Disk;
-import io.ottla.replication.ReplicaJudge.Judgement;
-import io.ottla.replication.group.Checkpoint;
-import io.ottla.replication.group.Entry;
-import io.ottla.replication.group.GroupSpec;
-import io.ottla.replication.group.ReplicaFiles;
-import io.ottla.replication.group.ReplicationSettings;
-import io.ottla.replication.journal.AckNotes;
+import io.ottla.platform.disk.Disk;
+import io.ottla.replication.ReplicaValidator.Judgement;
+import io.ottla.replication.api.Checkpoint;
+import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.api.ReplicaFiles;
+import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.journal.AckWatermarks;
 import io.ottla.replication.journal.Envelope;
 import io.ottla.replication.journal.VoteFile;
-import io.ottla.replication.network.ClusterNetwork;
-import io.ottla.replication.network.RaftBrokerConfig;
+import io.ottla.replication.transport.ClusterNetwork;
+import io.ottla.replication.transport.RaftBrokerConfig;
 import io.ottla.replication.rebuild.ReplicaRebuild;
 import java.io.IOException;
 import java.io.StringReader;
@@ -82,10 +82,10 @@ public final class StartedReplicas {
   /** Starts these brokers, all at once. */
   public List<Started> start(List<Integer> brokers) throws IOException {
     List<Started> started = new ArrayList<>();
-    TreeMap<Integer, AckNotes> notes = new TreeMap<>();
+    TreeMap<Integer, AckWatermarks> notes = new TreeMap<>();
     try {
       for (int broker : brokers) {
-        notes.put(broker, AckNotes.open(disk, directoryOf.apply(broker), broker));
+        notes.put(broker, AckWatermarks.open(disk, directoryOf.apply(broker), broker));
         publish(broker, notes.get(broker));
       }
       for (int broker : brokers) {
@@ -94,15 +94,15 @@ public final class StartedReplicas {
         }
       }
     } finally {
-      for (AckNotes each : notes.values()) {
+      for (AckWatermarks each : notes.values()) {
         each.close();
       }
     }
     return started;
   }
 
-  private void publish(int broker, AckNotes notes) throws IOException {
-    new NoteKeeper(config(broker), notes, List.of()).publish();
+  private void publish(int broker, AckWatermarks notes) throws IOException {
+    new AckWatermarkWriter(config(broker), notes, List.of()).publish();
   }
 
   private RaftBrokerConfig config(int broker) {
@@ -116,10 +116,10 @@ public final class StartedReplicas {
         true);
   }
 
-  private Started start(int broker, GroupSpec spec, AckNotes notes) throws IOException {
+  private Started start(int broker, GroupSpec spec, AckWatermarks notes) throws IOException {
     ReplicaFiles files = new ReplicaFiles(directoryOf.apply(broker), spec);
     new ReplicaRebuild(disk, files, at -> notes.rebuilt(spec.id(), at)).finish();
-    Judgement judged = new ReplicaJudge(config(broker), notes).judge(spec);
+    Judgement judged = new ReplicaValidator(config(broker), notes).judge(spec);
     if (judged.loss().isEmpty()) {
       network.votes().judged(broker, spec.number(), judged.end(), judged.unsure());
     }
@@ -179,7 +179,7 @@ public final class StartedReplicas {
     return Long.parseLong(path.getFileName().toString().replaceAll("^\\D+|\\D.*$", ""));
   }
 
-  /** Reads on until something is no entry; the checksum is {@link ReplicaJudge}'s business. */
+  /** Reads on until something is no entry; the checksum is {@link ReplicaValidator}'s business. */
   private static void read(byte[] bytes, Map<Long, LogEntryProto> found) {
     int position = MAGIC.length;
     while (position < bytes.length && bytes[position] != 0) {

@@ -2,16 +2,16 @@ package io.ottla.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.disk.Disk;
-import io.ottla.disk.SystemDisk;
-import io.ottla.loop.Activity;
-import io.ottla.replication.group.GroupSpec;
-import io.ottla.replication.group.ReplicationGroup;
-import io.ottla.replication.group.ReplicationGroup.Leadership;
-import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
-import io.ottla.replication.group.ReplicationSettings;
-import io.ottla.replication.network.ClusterNetwork;
-import io.ottla.replication.network.RaftBrokerConfig;
+import io.ottla.platform.disk.Disk;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.concurrent.IdleTracker;
+import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.api.ReplicationGroup;
+import io.ottla.replication.api.ReplicationGroup.Leadership;
+import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.transport.ClusterNetwork;
+import io.ottla.replication.transport.RaftBrokerConfig;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -64,7 +64,7 @@ public final class TestCluster implements AutoCloseable {
     for (int group = 1; group <= dataGroups; group++) {
       specs.add(new GroupSpec(group, UUID.randomUUID(), all, (group - 1) % brokerCount + 1));
     }
-    network = new ClusterNetwork(UUID.randomUUID(), specs, new Activity());
+    network = new ClusterNetwork(UUID.randomUUID(), specs, new IdleTracker());
   }
 
   /** As for tests, but a checkpoint is taken when it is asked for. */

@@ -2,10 +2,10 @@ package io.ottla.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.loop.Activity;
+import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.replication.Watchdog.WatchedWork;
-import io.ottla.replication.group.ReplicationGroup;
-import io.ottla.replication.group.ReplicationSettings;
+import io.ottla.replication.api.ReplicationGroup;
+import io.ottla.replication.api.ReplicationSettings;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,7 +26,7 @@ class WatchdogTest {
 
   private Watchdog watchdog() {
     WatchedWork work = new WatchedWork("key", "work", () -> step, Watchdog.LOOKS, told::add);
-    return new Watchdog(1, Duration.ofHours(1), Activity.CONSTANT, () -> List.of(work), () -> {});
+    return new Watchdog(1, Duration.ofHours(1), IdleTracker.CONSTANT, () -> List.of(work), () -> {});
   }
 
   private static void look(Watchdog watchdog, int times) {

@@ -2,7 +2,7 @@ package io.ottla.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.access.certificate.HostNames;
+import io.ottla.security.tls.HostNames;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

@@ -3,14 +3,14 @@ package io.ottla.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.access.right.Rights;
-import io.ottla.access.right.Rights.Role;
-import io.ottla.access.token.Agreement.NotAgreedException;
-import io.ottla.access.token.Token;
-import io.ottla.access.token.TokenFile;
-import io.ottla.access.token.TokenRefusedException;
-import io.ottla.access.token.Tokens;
-import io.ottla.disk.SystemDisk;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.security.authorization.Permissions.Role;
+import io.ottla.security.token.TokenReplicator.NotAgreedException;
+import io.ottla.security.token.Token;
+import io.ottla.security.token.TokenFile;
+import io.ottla.security.token.TokenRefusedException;
+import io.ottla.security.token.Tokens;
+import io.ottla.platform.disk.SystemDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class SharedTokensTest {
-  private static final Rights ADMIN = new Rights(Optional.of(Role.ADMIN), List.of());
+  private static final Permissions ADMIN = new Permissions(Optional.of(Role.ADMIN), List.of());
 
   @TempDir private Path directory;
   private List<Node> nodes = new ArrayList<>();

@@ -1,6 +1,6 @@
 package io.ottla.replication;
 
-import io.ottla.disk.Disk;
+import io.ottla.platform.disk.Disk;
 import io.ottla.replication.journal.JournalNames;
 import java.io.IOException;
 import java.nio.file.Path;

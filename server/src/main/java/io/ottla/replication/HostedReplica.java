@@ -1,7 +1,7 @@
 package io.ottla.replication;
 
-import io.ottla.replication.group.ReplicaStatus;
-import io.ottla.replication.network.ReplicaSource.Needed;
+import io.ottla.replication.api.ReplicaStatus;
+import io.ottla.replication.transport.ReplicaSource.Needed;
 import io.ottla.replication.replica.GroupReplica;
 import java.util.OptionalLong;
 import org.apache.ratis.server.protocol.TermIndex;

@@ -1,12 +1,12 @@
 package io.ottla.replication;
 
-import io.ottla.replication.group.Checkpoint;
-import io.ottla.replication.group.GroupSpec;
-import io.ottla.replication.group.ReplicaStatus;
-import io.ottla.replication.network.BrokerLink;
-import io.ottla.replication.network.RaftBrokerConfig;
-import io.ottla.replication.network.ReplicaSource;
-import io.ottla.replication.network.ReplicaSource.Needed;
+import io.ottla.replication.api.Checkpoint;
+import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.api.ReplicaStatus;
+import io.ottla.replication.transport.BrokerLink;
+import io.ottla.replication.transport.RaftBrokerConfig;
+import io.ottla.replication.transport.ReplicaSource;
+import io.ottla.replication.transport.ReplicaSource.Needed;
 import io.ottla.replication.rebuild.LocalReplicaSource;
 import io.ottla.replication.rebuild.ReplicaRebuilds;
 import io.ottla.replication.replica.GroupReplica;
@@ -27,7 +27,7 @@ final class LocalLink implements BrokerLink {
   private final RaftBrokerConfig config;
   private final Map<Integer, HostedReplica> hosted;
   private final ReplicaRebuilds rebuilds;
-  private final NoteKeeper keeper;
+  private final AckWatermarkWriter keeper;
   private final DurableVotes votes;
 
   /**
@@ -40,7 +40,7 @@ final class LocalLink implements BrokerLink {
       RaftBrokerConfig config,
       Map<Integer, HostedReplica> hosted,
       ReplicaRebuilds rebuilds,
-      NoteKeeper keeper) {
+      AckWatermarkWriter keeper) {
     this.broker = broker;
     this.config = config;
     this.hosted = hosted;

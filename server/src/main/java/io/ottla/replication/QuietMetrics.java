@@ -1,6 +1,6 @@
 package io.ottla.replication;
 
-import io.ottla.metrics.Histogram;
+import io.ottla.platform.metrics.Histogram;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;

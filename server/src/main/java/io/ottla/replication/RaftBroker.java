@@ -1,26 +1,26 @@
 package io.ottla.replication;
 
-import io.ottla.loop.Activity;
-import io.ottla.loop.Chores;
-import io.ottla.replication.ReplicaJudge.Judgement;
-import io.ottla.replication.group.Checkpoint;
-import io.ottla.replication.group.CheckpointStore;
-import io.ottla.replication.group.FailureListener;
-import io.ottla.replication.group.FileCheck;
-import io.ottla.replication.group.GroupSpec;
-import io.ottla.replication.group.ReplicaFiles;
-import io.ottla.replication.group.ReplicaStatus;
-import io.ottla.replication.group.ReplicatedState;
-import io.ottla.replication.group.ReplicatedState.LostReplicaException;
-import io.ottla.replication.journal.AckNotes;
-import io.ottla.replication.journal.GroupNote;
-import io.ottla.replication.network.BrokerLink;
-import io.ottla.replication.network.ClusterNetwork;
-import io.ottla.replication.network.LeaderBalancer;
-import io.ottla.replication.network.LeadershipTransfer;
-import io.ottla.replication.network.RaftBrokerConfig;
-import io.ottla.replication.network.Succession;
-import io.ottla.replication.network.VoteGuard;
+import io.ottla.platform.concurrent.IdleTracker;
+import io.ottla.platform.concurrent.IoScheduler;
+import io.ottla.replication.ReplicaValidator.Judgement;
+import io.ottla.replication.api.Checkpoint;
+import io.ottla.replication.api.CheckpointStore;
+import io.ottla.replication.api.FailureListener;
+import io.ottla.replication.api.FileCheck;
+import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.api.ReplicaFiles;
+import io.ottla.replication.api.ReplicaStatus;
+import io.ottla.replication.api.ReplicatedState;
+import io.ottla.replication.api.ReplicatedState.LostReplicaException;
+import io.ottla.replication.journal.AckWatermarks;
+import io.ottla.replication.journal.AckWatermark;
+import io.ottla.replication.transport.BrokerLink;
+import io.ottla.replication.transport.ClusterNetwork;
+import io.ottla.replication.transport.LeaderBalancer;
+import io.ottla.replication.transport.LeadershipTransfer;
+import io.ottla.replication.transport.RaftBrokerConfig;
+import io.ottla.replication.transport.FastFailover;
+import io.ottla.replication.transport.VoteGuard;
 import io.ottla.replication.rebuild.ReplicaRebuild;
 import io.ottla.replication.rebuild.ReplicaRebuilds;
 import io.ottla.replication.rebuild.ReplicaRebuilds.Unhosted;
@@ -66,29 +66,29 @@ public final class RaftBroker implements AutoCloseable {
   private final RaftBrokerConfig config;
   private final IntFunction<ReplicatedState> stateOfGroup;
   private final FailureListener onFailed;
-  private final Chores chores;
+  private final IoScheduler chores;
   private final ReplicaRebuilds rebuilds;
   private final BrokerLink link;
   private final Map<Integer, HostedReplica> hosted = new ConcurrentHashMap<>();
-  private final AckNotes notes;
-  private final NoteKeeper keeper;
+  private final AckWatermarks notes;
+  private final AckWatermarkWriter keeper;
   private final AtomicBoolean ended = new AtomicBoolean();
   private volatile boolean stopping;
   private final CountDownLatch closed = new CountDownLatch(1);
   private volatile @Nullable ReplicaServer server;
-  private volatile @Nullable StallWatch watch;
+  private volatile @Nullable StallMonitor watch;
 
   private RaftBroker(
       RaftBrokerConfig config,
-      AckNotes notes,
+      AckWatermarks notes,
       IntFunction<ReplicatedState> stateOfGroup,
       FailureListener onFailed) {
     this.config = config;
     this.notes = notes;
-    this.keeper = new NoteKeeper(config, notes, hosted.values());
+    this.keeper = new AckWatermarkWriter(config, notes, hosted.values());
     this.stateOfGroup = stateOfGroup;
     this.onFailed = onFailed;
-    this.chores = new Chores("ottla-chores-" + config.brokerId());
+    this.chores = new IoScheduler("ottla-chores-" + config.brokerId());
     this.rebuilds = new ReplicaRebuilds(config, new OwnerOfRebuilds());
     this.link = new LocalLink(this, config, hosted, rebuilds, keeper);
   }
@@ -107,7 +107,7 @@ public final class RaftBroker implements AutoCloseable {
       throws IOException {
     try {
       config.disk().createDirectories(config.directory());
-      AckNotes notes = AckNotes.open(config.disk(), config.directory(), config.brokerId());
+      AckWatermarks notes = AckWatermarks.open(config.disk(), config.directory(), config.brokerId());
       return start(new RaftBroker(config, notes, stateOfGroup, onFailed), config);
     } finally {
       config.network().startEnded(config.brokerId());
@@ -144,9 +144,9 @@ public final class RaftBroker implements AutoCloseable {
   private void startChores() {
     LeadershipTransfer transfer = started().transfer();
     LeaderBalancer balancer = new LeaderBalancer(config.network(), transfer);
-    watch = new StallWatch(config, hosted.values(), chores, rebuilds, transfer, this::fail);
+    watch = new StallMonitor(config, hosted.values(), chores, rebuilds, transfer, this::fail);
     watch.start();
-    Activity activity = config.network().activity();
+    IdleTracker activity = config.network().activity();
     Consumer<Throwable> failed = e -> fail("checkpoint failed", e);
     chores.every(
         CHORES_EVERY,
@@ -170,7 +170,7 @@ public final class RaftBroker implements AutoCloseable {
 
   /** Starts a replica, or starts its rebuild if its files have lost something. */
   private void open(GroupSpec spec) throws IOException {
-    Judgement judged = new ReplicaJudge(config, notes).judge(spec);
+    Judgement judged = new ReplicaValidator(config, notes).judge(spec);
     VoteGuard votes = config.network().votes();
     Optional<String> loss = judged.loss();
     if (loss.isEmpty()) {
@@ -264,7 +264,7 @@ public final class RaftBroker implements AutoCloseable {
     if (found == null) {
       return Optional.of("it is rebuilt from another broker");
     }
-    Following now = Following.of(found.replica(), config.network());
+    FollowerProgress now = FollowerProgress.of(found.replica(), config.network());
     return now.isInStep() ? Optional.empty() : Optional.of(now.reason());
   }
 
@@ -298,7 +298,7 @@ public final class RaftBroker implements AutoCloseable {
     changeCheckpoints(() -> found.checkpoints().takeBoth(index));
   }
 
-  void changeCheckpoints(Chores.Chore change) throws IOException {
+  void changeCheckpoints(IoScheduler.Chore change) throws IOException {
     checkpointing(
         () -> {
           change.run();
@@ -346,14 +346,14 @@ public final class RaftBroker implements AutoCloseable {
       }
       found.replica().abandon();
       found.replica().expectClose();
-      return new Unhosted(owned, GroupNote.later(started().remove(found.replica()), acked), false);
+      return new Unhosted(owned, AckWatermark.later(started().remove(found.replica()), acked), false);
     }
 
     @Override
     public Optional<String> hostAgain(GroupSpec spec) throws IOException {
       Optional<Checkpoint> newest = store(files(spec)).newest();
       TermIndex end = newest.map(Checkpoint::place).orElse(TermIndex.INITIAL_VALUE);
-      new ReplicaJudge(config, notes).mendVote(spec, end);
+      new ReplicaValidator(config, notes).mendVote(spec, end);
       Optional<String> loss = host(spec, newest);
       if (loss.isEmpty()) {
         config.network().votes().judged(brokerId(), spec.number(), end, false);
@@ -363,7 +363,7 @@ public final class RaftBroker implements AutoCloseable {
     }
 
     @Override
-    public AckNotes notes() {
+    public AckWatermarks notes() {
       return notes;
     }
 
@@ -466,7 +466,7 @@ public final class RaftBroker implements AutoCloseable {
     ClusterNetwork network = config.network();
     network.leave(link);
     for (GroupSpec spec : led) {
-      Thread.startVirtualThread(() -> Succession.begin(network, spec, network.peerId(brokerId())));
+      Thread.startVirtualThread(() -> FastFailover.begin(network, spec, network.peerId(brokerId())));
     }
   }
 

@@ -1,13 +1,13 @@
 package io.ottla.replication;
 
-import io.ottla.disk.Disk;
-import io.ottla.replication.group.Checkpoint;
-import io.ottla.replication.group.CheckpointStore;
-import io.ottla.replication.group.GroupSpec;
-import io.ottla.replication.group.ReplicatedState.LostReplicaException;
-import io.ottla.replication.group.ReplicationSettings;
-import io.ottla.replication.network.ClusterNetwork;
-import io.ottla.replication.network.RaftBrokerConfig;
+import io.ottla.platform.disk.Disk;
+import io.ottla.replication.api.Checkpoint;
+import io.ottla.replication.api.CheckpointStore;
+import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.api.ReplicatedState.LostReplicaException;
+import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.transport.ClusterNetwork;
+import io.ottla.replication.transport.RaftBrokerConfig;
 import io.ottla.replication.replica.GroupReplica;
 import io.ottla.replication.replica.GroupReplica.Captured;
 import java.io.IOException;

@@ -1,14 +1,14 @@
 package io.ottla.replication;
 
-import io.ottla.loop.Activity;
-import io.ottla.loop.Uninterrupted;
-import io.ottla.replication.group.ReplicaFiles;
+import io.ottla.platform.concurrent.IdleTracker;
+import io.ottla.platform.concurrent.Uninterrupted;
+import io.ottla.replication.api.ReplicaFiles;
 import io.ottla.replication.journal.JournalNames;
-import io.ottla.replication.network.LeadershipTransfer;
-import io.ottla.replication.network.LinkRpc;
-import io.ottla.replication.network.LinkRpcType;
-import io.ottla.replication.network.RaftBrokerConfig;
-import io.ottla.replication.network.RaftSettings;
+import io.ottla.replication.transport.LeadershipTransfer;
+import io.ottla.replication.transport.LinkRpc;
+import io.ottla.replication.transport.LinkRpcType;
+import io.ottla.replication.transport.RaftBrokerConfig;
+import io.ottla.replication.transport.RaftSettings;
 import io.ottla.replication.replica.DivisionClose;
 import io.ottla.replication.replica.GroupReplica;
 import java.io.IOException;
@@ -83,7 +83,7 @@ final class ReplicaServer implements AutoCloseable {
             .build();
     RaftSettings.setStorage(properties, raft);
     server.start();
-    if (config.network().activity() != Activity.CONSTANT) {
+    if (config.network().activity() != IdleTracker.CONSTANT) {
       stopPauseMonitor(server);
     }
     return new ReplicaServer(config, server, starting);
@@ -210,7 +210,7 @@ final class ReplicaServer implements AutoCloseable {
    * <p>After an {@code Error}, the thread may have left its replica between two steps, so the
    * broker fails. Any other exception is only logged. It is normal when a replica closes: Ratis
    * does not wait for a leader's thread before it closes the journal which that thread reads. If a
-   * thread ends while its replica still runs, the replica stands still, and {@link StallWatch}
+   * thread ends while its replica still runs, the replica stands still, and {@link StallMonitor}
    * notices.
    */
   private static final class EngineThreads extends ThreadGroup {

@@ -1,7 +1,7 @@
 package io.ottla.replication;
 
-import io.ottla.loop.Activity;
-import io.ottla.loop.RecurringTask;
+import io.ottla.platform.concurrent.IdleTracker;
+import io.ottla.platform.concurrent.RecurringTask;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -40,7 +40,7 @@ final class Watchdog implements AutoCloseable {
   private final int brokerId;
   private final Supplier<List<WatchedWork>> works;
   private final Runnable probe;
-  private final Activity activity;
+  private final IdleTracker activity;
   private final RecurringTask looking;
   private final RecurringTask probing;
   private final Map<Object, Standstill> seen = new HashMap<>();
@@ -77,7 +77,7 @@ final class Watchdog implements AutoCloseable {
   Watchdog(
       int brokerId,
       Duration bound,
-      Activity activity,
+      IdleTracker activity,
       Supplier<List<WatchedWork>> works,
       Runnable probe) {
     this.brokerId = brokerId;

@@ -1,6 +1,6 @@
 package io.ottla.server;
 
-import io.ottla.access.certificate.HostNames;
+import io.ottla.security.tls.HostNames;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.List;

@@ -44,8 +44,8 @@ public final class ConfigMain implements Callable<Integer> {
   /** Reads the tokens and certificates as a server does, whose warnings are printed, too. */
   private static void checkFiles(Configuration configuration) throws IOException {
     ((Logger) LoggerFactory.getLogger("io.ottla")).setLevel(Level.WARN);
-    Protection.open(configuration).close();
-    var _ = Joining.identity(configuration);
+    SecuritySetup.open(configuration).close();
+    var _ = NodeJoin.identity(configuration);
   }
 
   @Override

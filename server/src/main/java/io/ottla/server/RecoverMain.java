@@ -1,9 +1,9 @@
 package io.ottla.server;
 
-import io.ottla.broker.answer.Answer;
-import io.ottla.broker.answer.Refusal;
-import io.ottla.broker.host.RecoverDeployment;
-import io.ottla.disk.SystemDisk;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.cluster.runtime.RecoverDeployment;
+import io.ottla.platform.disk.SystemDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -147,18 +147,18 @@ public final class RecoverMain implements Callable<Integer> {
         return 0;
       }
       return switch (answer(recover, recovery)) {
-        case Answer.Ok<List<String>>(List<String> lines) -> {
+        case ServiceResult.Ok<List<String>>(List<String> lines) -> {
           lines.forEach(System.out::println);
           yield 0;
         }
-        case Answer.Refused<List<String>>(Refusal refusal) -> fail(refusal.detail());
+        case ServiceResult.Refused<List<String>>(ServiceError refusal) -> fail(refusal.detail());
       };
     } catch (IOException e) {
       return fail(e.getMessage());
     }
   }
 
-  private Answer<List<String>> answer(RecoverDeployment recover, Recovery chosen)
+  private ServiceResult<List<String>> answer(RecoverDeployment recover, Recovery chosen)
       throws IOException {
     if (chosen.alone) {
       return recover.leaveNodes(execute);

@@ -1,10 +1,10 @@
 package io.ottla.server;
 
-import io.ottla.access.token.Agreement;
-import io.ottla.access.token.TokenFile;
-import io.ottla.access.token.TokenRefusedException;
-import io.ottla.broker.serve.OtherNodes.NodeOrder;
-import io.ottla.disk.Disk;
+import io.ottla.security.token.TokenReplicator;
+import io.ottla.security.token.TokenFile;
+import io.ottla.security.token.TokenRefusedException;
+import io.ottla.cluster.api.PeerQueries.NodeOrder;
+import io.ottla.platform.disk.Disk;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * had in common last. So it is known who has changed something. If both have, the others win, and
  * this node's file is kept as {@code <name>.replaced}.
  */
-final class SharedTokens implements Agreement, AutoCloseable {
+final class SharedTokens implements TokenReplicator, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SharedTokens.class);
   private static final String STOPPING = "the server is stopping";
   private static final Duration LOOK_EVERY = Duration.ofMillis(250);

@@ -1,7 +1,7 @@
 package io.ottla.server;
 
-import io.ottla.disk.OwnersOnly;
-import io.ottla.disk.SystemDisk;
+import io.ottla.platform.disk.OwnersOnly;
+import io.ottla.platform.disk.SystemDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

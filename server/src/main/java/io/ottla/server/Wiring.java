@@ -1,25 +1,25 @@
 package io.ottla.server;
 
 import com.sun.management.OperatingSystemMXBean;
-import io.ottla.access.certificate.HostNames;
-import io.ottla.access.token.Tokens;
-import io.ottla.broker.UseCases;
-import io.ottla.broker.host.BrokerSettings;
-import io.ottla.broker.host.Deployment;
-import io.ottla.broker.layout.ClusterLayout;
-import io.ottla.broker.memory.MemoryBudget;
-import io.ottla.broker.node.Nodes;
-import io.ottla.broker.port.ServerAddress;
-import io.ottla.broker.serve.OtherNodes.Obeyed;
-import io.ottla.broker.space.DiskReserve;
-import io.ottla.broker.webhook.TargetConnection;
-import io.ottla.broker.webhook.TargetRules;
-import io.ottla.disk.Descriptors;
-import io.ottla.disk.SystemDisk;
-import io.ottla.http.admission.AddressLimit;
+import io.ottla.security.tls.HostNames;
+import io.ottla.security.token.Tokens;
+import io.ottla.service.Services;
+import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.directory.layout.ClusterLayout;
+import io.ottla.platform.memory.MemoryBudget;
+import io.ottla.cluster.membership.Nodes;
+import io.ottla.cluster.listener.ServerAddress;
+import io.ottla.cluster.api.PeerQueries.Obeyed;
+import io.ottla.cluster.directory.space.DiskReserve;
+import io.ottla.service.webhook.WebhookClient;
+import io.ottla.service.webhook.TargetRules;
+import io.ottla.platform.disk.Descriptors;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.http.security.AddressLimit;
 import io.ottla.http.server.HttpServer;
 import io.ottla.kafka.server.KafkaServer;
-import io.ottla.log.batch.Compression;
+import io.ottla.storage.record.Compression;
 import io.ottla.server.config.Configuration;
 import io.ottla.server.config.Settings;
 import java.io.IOException;
@@ -49,17 +49,17 @@ final class Wiring {
   private static final long BESIDE_HEAP_BYTES = 512L * 1024 * 1024;
 
   private final Deployment deployment;
-  private final UseCases useCases;
+  private final Services useCases;
   private final HttpServer http;
-  private final KafkaFront kafka;
-  private final Protection protection;
+  private final KafkaServerSetup kafka;
+  private final SecuritySetup protection;
 
   private Wiring(
       Deployment deployment,
-      UseCases useCases,
+      Services useCases,
       HttpServer http,
-      KafkaFront kafka,
-      Protection protection) {
+      KafkaServerSetup kafka,
+      SecuritySetup protection) {
     this.deployment = deployment;
     this.useCases = useCases;
     this.http = http;
@@ -86,8 +86,8 @@ final class Wiring {
     }
     // A node keeps descriptors for the requests that it passes on, and for those of others.
     int nodes = configuration.find(Settings.PEER).isPresent() ? ClusterLayout.CELL_BROKERS : 1;
-    DescriptorShares shares =
-        DescriptorShares.of(
+    DescriptorBudget shares =
+        DescriptorBudget.of(
             Descriptors.limit(), connectionsOfAll(configuration, nodes, memory), memory.brokers());
     LOG.debug("descriptors: limit={} shares={}", Descriptors.limit(), shares);
     int connections = connectionsHere(configuration, nodes, shares);
@@ -99,7 +99,7 @@ final class Wiring {
     String host = configuration.get(Settings.HOST);
     int port = configuration.get(Settings.PORT);
     ListeningPort.requireFree(host, port);
-    Protection protection = Protection.open(configuration);
+    SecuritySetup protection = SecuritySetup.open(configuration);
     HttpServer http;
     try {
       http =
@@ -121,7 +121,7 @@ final class Wiring {
           BrokerSettings.production(memory, shares.groupReplicas(), shares.filesPerBroker())
               .withMostTopicPartitions(configuration.get(Settings.LIMIT_TOPIC_PARTITIONS));
       KafkaServer.Config kafka =
-          KafkaFront.config(host, http, protection, shares.kafkaConnections());
+          KafkaServerSetup.config(host, http, protection, shares.kafkaConnections());
       return open(configuration, settings, http, kafka, protection, stopping);
     } catch (IOException | RuntimeException e) {
       http.stop();
@@ -139,7 +139,7 @@ final class Wiring {
 
   /** Returns the number of connections that this node accepts. */
   private static int connectionsHere(
-      Configuration configuration, int nodes, DescriptorShares shares) {
+      Configuration configuration, int nodes, DescriptorBudget shares) {
     int allowed = Math.max(1, shares.connections() / nodes);
     int wanted = configuration.find(Settings.LIMIT_CONNECTIONS).orElse(allowed);
     if (wanted > allowed) {
@@ -211,7 +211,7 @@ final class Wiring {
       BrokerSettings settings,
       HttpServer http,
       KafkaServer.Config kafkaConfig,
-      Protection protection,
+      SecuritySetup protection,
       BooleanSupplier stopping)
       throws IOException {
     List<Path> dataDirectories = configuration.get(Settings.DATA_DIR);
@@ -224,7 +224,7 @@ final class Wiring {
                 new ServerAddress(
                     configuration.get(Settings.HOST),
                     http.port(),
-                    KafkaFront.address(configuration, protection.security().tls())),
+                    KafkaServerSetup.address(configuration, protection.security().tls())),
                 new SystemDisk(),
                 clock,
                 settings,
@@ -232,21 +232,21 @@ final class Wiring {
                     .find(Settings.DISK_RESERVE)
                     .map(bytes -> new DiskReserve(OptionalLong.of(bytes)))
                     .orElseGet(DiskReserve::usual)),
-            () -> Joining.join(configuration, http, protection.security().tokens(), stopping));
+            () -> NodeJoin.join(configuration, http, protection.security().tokens(), stopping));
     temporary.deleteLeftOvers(); // the lock of the data directories is held
     var targets =
         new TargetRules(
             HostNames.isLoopback(configuration.get(Settings.HOST)),
             configuration.find(Settings.WEBHOOK_HOSTS).orElse(List.of()));
-    UseCases useCases = UseCases.of(deployment, clock, new TargetConnection(targets));
+    Services useCases = Services.of(deployment, clock, new WebhookClient(targets));
     http.serve(useCases);
     // The start does not wait until the libraries are unpacked. Only requests that need one wait.
     Thread.ofPlatform()
         .daemon()
         .name("codecs")
         .start(() -> LOG.debug("codecs: {}", Compression.available()));
-    KafkaFront kafka =
-        KafkaFront.start(
+    KafkaServerSetup kafka =
+        KafkaServerSetup.start(
             kafkaConfig,
             http,
             deployment,

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.assertions.LocatorAssertions.ContainsTextOptions;
 import com.microsoft.playwright.options.AriaRole;
-import io.ottla.access.right.Rights;
-import io.ottla.access.token.TokenFile;
-import io.ottla.access.token.Tokens;
-import io.ottla.disk.SystemDisk;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.security.token.TokenFile;
+import io.ottla.security.token.Tokens;
+import io.ottla.platform.disk.SystemDisk;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
@@ -40,7 +40,7 @@ class AccessIT {
   }
 
   private static String create(String name, String right) throws Exception {
-    return tokens.create(name, Rights.parse(right), Optional.empty()).secret().reveal();
+    return tokens.create(name, Permissions.parse(right), Optional.empty()).secret().reveal();
   }
 
   @BeforeAll

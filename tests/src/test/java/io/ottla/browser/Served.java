@@ -1,6 +1,6 @@
 package io.ottla.browser;
 
-import io.ottla.disk.SystemDisk;
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.PackagedServer;
 import io.ottla.testkit.ServerProcess;

@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Comparator.comparingInt;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.access.right.Rights;
-import io.ottla.access.token.TokenFile;
-import io.ottla.access.token.Tokens;
-import io.ottla.disk.SystemDisk;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.security.token.TokenFile;
+import io.ottla.security.token.Tokens;
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.Golden;
 import io.ottla.testkit.ServerProcess;
@@ -155,7 +155,7 @@ class ExampleAnswersIT {
   private void start() throws Exception {
     Path file = directory.resolve("tokens.json");
     Tokens tokens = new Tokens(new TokenFile(new SystemDisk(), file), InstantSource.system());
-    token = tokens.create("admin", Rights.ALL, Optional.empty()).secret().reveal();
+    token = tokens.create("admin", Permissions.ALL, Optional.empty()).secret().reveal();
     TestServer fixture = new TestServer(directory);
     String data = fixture.dataDirectory().toString();
     server =

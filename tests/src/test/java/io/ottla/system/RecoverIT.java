@@ -2,7 +2,7 @@ package io.ottla.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.disk.SystemDisk;
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;

@@ -8,7 +8,7 @@ import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Names;
 import io.ottla.client.admin.ClusterDescription;
 import io.ottla.client.admin.OttlaAdmin;
-import io.ottla.disk.SystemDisk;
+import io.ottla.platform.disk.SystemDisk;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;

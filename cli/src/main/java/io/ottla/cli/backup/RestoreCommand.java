@@ -1,8 +1,8 @@
 package io.ottla.cli.backup;
 
-import io.ottla.backup.BackupHeading;
-import io.ottla.backup.BackupReader;
-import io.ottla.backup.DamagedBackupException;
+import io.ottla.storage.archive.BackupHeader;
+import io.ottla.storage.archive.BackupReader;
+import io.ottla.storage.archive.DamagedBackupException;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Console;
@@ -104,7 +104,7 @@ public final class RestoreCommand extends AdminCommand {
    * client that is still sending a large file.
    */
   private void refuseExisting(OttlaAdmin admin) throws IOException {
-    BackupHeading heading;
+    BackupHeader heading;
     try (InputStream backup = BackupVerify.open(console(), file)) {
       heading = BackupReader.heading(backup);
     } catch (DamagedBackupException e) {
@@ -115,7 +115,7 @@ public final class RestoreCommand extends AdminCommand {
       return;
     }
     for (TopicDescription existing : admin.listTopics(wanted)) {
-      for (BackupHeading.BackedUpTopic topic : heading.topics()) {
+      for (BackupHeader.BackedUpTopic topic : heading.topics()) {
         boolean isChosen = topics.isEmpty() || topics.contains(topic.name());
         if (isChosen && existing.name().equals(as == null ? topic.name() : as)) {
           throw CommandFailure.failed(

@@ -1,11 +1,11 @@
 package io.ottla.cli.backup;
 
-import io.ottla.backup.BackupContent;
-import io.ottla.backup.BackupHeading;
-import io.ottla.backup.BackupManifest;
-import io.ottla.backup.BackupReader;
-import io.ottla.backup.DamagedBackupException;
-import io.ottla.backup.GroupCommits;
+import io.ottla.storage.archive.BackupContent;
+import io.ottla.storage.archive.BackupHeader;
+import io.ottla.storage.archive.BackupManifest;
+import io.ottla.storage.archive.BackupReader;
+import io.ottla.storage.archive.DamagedBackupException;
+import io.ottla.storage.archive.GroupCommits;
 import io.ottla.cli.terminal.CommandFailure;
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The content of a backup in a few words, for people. Filled while the backup is checked. */
 final class Summary implements BackupContent {
-  private @Nullable BackupHeading heading;
+  private @Nullable BackupHeader heading;
   private long bytes;
   private long groups;
   private int deletedTopics;
@@ -39,7 +39,7 @@ final class Summary implements BackupContent {
   }
 
   @Override
-  public void heading(BackupHeading read) {
+  public void heading(BackupHeader read) {
     heading = read;
   }
 
@@ -53,8 +53,8 @@ final class Summary implements BackupContent {
     groups++;
   }
 
-  private BackupHeading heading() {
-    BackupHeading known = heading;
+  private BackupHeader heading() {
+    BackupHeader known = heading;
     if (known == null) {
       throw new IllegalStateException("nothing was read");
     }

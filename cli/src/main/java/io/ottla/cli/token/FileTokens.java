@@ -1,20 +1,20 @@
 package io.ottla.cli.token;
 
-import io.ottla.access.caller.RateLimits;
-import io.ottla.access.right.Grant;
-import io.ottla.access.right.Rights;
-import io.ottla.access.right.Rights.Role;
-import io.ottla.access.token.Secret;
-import io.ottla.access.token.Token;
-import io.ottla.access.token.TokenFile;
-import io.ottla.access.token.TokenRefusedException;
-import io.ottla.access.token.Tokens;
-import io.ottla.access.token.Tokens.Created;
+import io.ottla.security.authentication.RateLimits;
+import io.ottla.security.authorization.Grant;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.security.authorization.Permissions.Role;
+import io.ottla.security.token.Secret;
+import io.ottla.security.token.Token;
+import io.ottla.security.token.TokenFile;
+import io.ottla.security.token.TokenRefusedException;
+import io.ottla.security.token.Tokens;
+import io.ottla.security.token.Tokens.Created;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.client.admin.NewToken;
 import io.ottla.client.admin.TokenDescription;
 import io.ottla.client.admin.TokenLimits;
-import io.ottla.disk.SystemDisk;
+import io.ottla.platform.disk.SystemDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -36,8 +36,8 @@ final class FileTokens implements KnownTokens {
   @Override
   public TokenDescription create(NewToken wanted) throws IOException {
     try {
-      Rights rights =
-          new Rights(
+      Permissions rights =
+          new Permissions(
               Optional.ofNullable(wanted.role()).map(Role::parse),
               wanted.grants().stream().map(Grant::parse).toList());
       Created created =

@@ -3,19 +3,19 @@ package io.ottla.http.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.access.caller.ClientCertificates;
-import io.ottla.access.caller.Entrance;
-import io.ottla.access.certificate.CertificateAuthority;
-import io.ottla.access.certificate.TestCertificates;
-import io.ottla.access.certificate.TlsFiles;
-import io.ottla.access.certificate.TlsIdentity;
-import io.ottla.access.right.Rights;
-import io.ottla.access.right.Rights.Role;
-import io.ottla.access.token.TokenFile;
-import io.ottla.access.token.TokenWatch;
-import io.ottla.access.token.Tokens;
-import io.ottla.disk.SystemDisk;
-import io.ottla.http.head.Sites;
+import io.ottla.security.authentication.ClientCertificates;
+import io.ottla.security.authentication.AuthenticatorChain;
+import io.ottla.security.tls.CertificateAuthority;
+import io.ottla.security.tls.TestCertificates;
+import io.ottla.security.tls.TlsFiles;
+import io.ottla.security.tls.TlsIdentity;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.security.authorization.Permissions.Role;
+import io.ottla.security.token.TokenFile;
+import io.ottla.security.token.TokenRegistry;
+import io.ottla.security.token.Tokens;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.http.server.HttpServer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -46,7 +46,7 @@ class CertifiedCallersTest {
   private static CertificateAuthority authority;
   private static Path trusted;
   private static String token;
-  private static TokenWatch watch;
+  private static TokenRegistry watch;
   private static TlsIdentity identity;
   private static ServedDeployment server;
 
@@ -61,10 +61,10 @@ class CertifiedCallersTest {
     TokenFile file = new TokenFile(new SystemDisk(), directory.resolve("tokens.json"));
     token =
         new Tokens(file, InstantSource.system())
-            .create("reader", Rights.parse("describe:*"), Optional.empty())
+            .create("reader", Permissions.parse("describe:*"), Optional.empty())
             .secret()
             .reveal();
-    watch = TokenWatch.start(file, InstantSource.system());
+    watch = TokenRegistry.start(file, InstantSource.system());
     identity =
         TlsIdentity.start(
             new TlsFiles(
@@ -72,16 +72,16 @@ class CertifiedCallersTest {
     ClientCertificates certificates =
         new ClientCertificates(
             identity.clientAuthorities(),
-            Map.of(OPERATOR, Rights.of(Role.OPERATOR), "CN=" + WRITER, Rights.parse("produce:o")),
+            Map.of(OPERATOR, Permissions.of(Role.OPERATOR), "CN=" + WRITER, Permissions.parse("produce:o")),
             InstantSource.system());
     server =
         ServedDeployment.open(
             directory.resolve("data"),
             new HttpServer.Security(
-                Entrance.guardedBy(List.of(watch), Optional.of(certificates)),
+                AuthenticatorChain.guardedBy(List.of(watch), Optional.of(certificates)),
                 Optional.empty(),
                 Optional.of(identity),
-                new Sites("127.0.0.1", true, Set.of(), Set.of())));
+                new AllowedOrigins("127.0.0.1", true, Set.of(), Set.of())));
     assertThat(as(OPERATOR, "/cluster", "-d", "{\"name\":\"c1\",\"num_brokers\":1}"))
         .endsWith(" 201");
     assertThat(as(OPERATOR, "/topic", "-d", "{\"name\":\"o\"}")).endsWith(" 201");

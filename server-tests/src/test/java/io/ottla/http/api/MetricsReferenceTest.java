@@ -3,8 +3,8 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.http.metrics.KafkaNumbers;
-import io.ottla.metrics.Histogram;
+import io.ottla.http.handler.metrics.KafkaStats;
+import io.ottla.platform.metrics.Histogram;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -77,11 +77,11 @@ class MetricsReferenceTest {
     api.get("/events?topic=liked&group=g").ok(200);
     api.post("/queue", "{\"name\":\"q\",\"topics\":[\"liked\"]}").ok(201);
     SERVED.showKafka(
-        new KafkaNumbers(
+        new KafkaStats(
             1,
             0,
             List.of(
-                new KafkaNumbers.ApiNumbers(
+                new KafkaStats.ApiNumbers(
                     "Fetch", Histogram.ofNanos(), Map.of("OFFSET_OUT_OF_RANGE", 1L), 0, 1, 1))));
     SERVED.showPeerCertificate(Instant.EPOCH);
     api.get("/nothing").problem(404, "route_not_found");

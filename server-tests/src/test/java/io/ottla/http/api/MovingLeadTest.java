@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.broker.host.Cluster;
-import io.ottla.broker.node.DeploymentView.Listed;
-import io.ottla.broker.port.KafkaPorts;
-import io.ottla.metadata.ClusterIdentity;
+import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.membership.DeploymentView.Listed;
+import io.ottla.cluster.listener.KafkaPorts;
+import io.ottla.state.metadata.ClusterIdentity;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -3,16 +3,16 @@ package io.ottla.http.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.access.caller.Entrance;
-import io.ottla.access.caller.RateLimits;
-import io.ottla.access.right.Grant;
-import io.ottla.access.right.Rights;
-import io.ottla.access.right.Rights.Role;
-import io.ottla.access.token.TokenFile;
-import io.ottla.access.token.TokenWatch;
-import io.ottla.access.token.Tokens;
-import io.ottla.disk.SystemDisk;
-import io.ottla.http.head.Sites;
+import io.ottla.security.authentication.AuthenticatorChain;
+import io.ottla.security.authentication.RateLimits;
+import io.ottla.security.authorization.Grant;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.security.authorization.Permissions.Role;
+import io.ottla.security.token.TokenFile;
+import io.ottla.security.token.TokenRegistry;
+import io.ottla.security.token.Tokens;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.http.server.HttpServer;
 import java.io.IOException;
 import java.io.InputStream;
@@ -151,27 +151,27 @@ class PermissionsTest {
   private static final HttpClient CLIENT = HttpClient.newHttpClient();
   private static final Map<String, String> SECRETS = new LinkedHashMap<>();
   private static Tokens tokens;
-  private static TokenWatch watch;
+  private static TokenRegistry watch;
   private static ServedDeployment server;
 
   @BeforeAll
   static void start() throws Exception {
     TokenFile file = new TokenFile(new SystemDisk(), directory.resolve("tokens.json"));
     tokens = new Tokens(file, InstantSource.system());
-    create("a", Rights.of(Role.ADMIN));
-    create("o", Rights.of(Role.OPERATOR));
+    create("a", Permissions.of(Role.ADMIN));
+    create("o", Permissions.of(Role.OPERATOR));
     for (Map.Entry<String, List<String>> caller : GRANTS.entrySet()) {
-      create(caller.getKey(), Rights.of(caller.getValue().stream().map(Grant::parse).toList()));
+      create(caller.getKey(), Permissions.of(caller.getValue().stream().map(Grant::parse).toList()));
     }
-    watch = TokenWatch.start(file, InstantSource.system());
+    watch = TokenRegistry.start(file, InstantSource.system());
     server =
         ServedDeployment.open(
             directory.resolve("data"),
             new HttpServer.Security(
-                Entrance.guardedBy(List.of(watch)),
+                AuthenticatorChain.guardedBy(List.of(watch)),
                 Optional.of(tokens),
                 Optional.empty(),
-                Sites.of("127.0.0.1")));
+                AllowedOrigins.of("127.0.0.1")));
     assertThat(status("a", "POST /cluster {\"name\":\"c1\",\"num_brokers\":1}")).isEqualTo(201);
     assertThat(status("a", "POST /topic {\"name\":\"orders\",\"partitions\":1}")).isEqualTo(201);
     assertThat(status("a", "POST /topic {\"name\":\"other\",\"partitions\":1}")).isEqualTo(201);
@@ -179,7 +179,7 @@ class PermissionsTest {
         .isEqualTo(201);
   }
 
-  private static void create(String name, Rights rights) throws Exception {
+  private static void create(String name, Permissions rights) throws Exception {
     SECRETS.put(name, tokens.create(name, rights, Optional.empty()).secret().reveal());
   }
 
@@ -232,7 +232,7 @@ class PermissionsTest {
 
   @Test
   void aWorkerGetsOnlyItsTopicsAndOnlyOperatorsSeeTheSecretsOfAWebhook() throws Exception {
-    create("worker", Rights.parse("consume:other@jobs"));
+    create("worker", Permissions.parse("consume:other@jobs"));
     assertThat(status("a", "POST /queue {\"name\":\"jobs\",\"topics\":[\"orders\",\"other\"]}"))
         .isEqualTo(201);
     assertThat(status("a", "POST /events {\"topic\":\"orders\",\"value\":1}")).isEqualTo(201);
@@ -269,7 +269,7 @@ class PermissionsTest {
   /** The caller may read orders, and may use the group shop, but may not do both together. */
   @Test
   void twoGrantsAreNotPutTogether() throws Exception {
-    create("two", Rights.parse("consume:orders@billing consume:other@shop"));
+    create("two", Permissions.parse("consume:orders@billing consume:other@shop"));
     String theirs = consumerId("a", "{\"topics\":[\"orders\"],\"group\":\"shop\"}");
     String own = consumerId("two", "{\"topics\":[\"other\"],\"group\":\"shop\"}");
     String offsets = "\"offsets\":[{\"topic\":\"orders\",\"partition\":0,\"offset\":0}]";
@@ -391,7 +391,7 @@ class PermissionsTest {
     SECRETS.put(
         "busy",
         tokens
-            .create("busy", Rights.of(Role.OPERATOR), limits, Optional.empty())
+            .create("busy", Permissions.of(Role.OPERATOR), limits, Optional.empty())
             .secret()
             .reveal());
     List<Integer> answers = new ArrayList<>();
@@ -417,7 +417,7 @@ class PermissionsTest {
     SECRETS.put(
         "single",
         tokens
-            .create("single", Rights.of(Role.OPERATOR), limits, Optional.empty())
+            .create("single", Permissions.of(Role.OPERATOR), limits, Optional.empty())
             .secret()
             .reveal());
     String path = "/events?topic=orders&partition=0&offset=0&follow=true";
@@ -438,7 +438,7 @@ class PermissionsTest {
 
   @Test
   void aRevokedTokenIsOutWithinASecondAlsoOfItsStreamsAndWaits() throws Exception {
-    create("guest", Rights.of(Role.OPERATOR));
+    create("guest", Permissions.of(Role.OPERATOR));
     HttpResponse<InputStream> stream =
         CLIENT.send(
             request("guest", "GET", "/events?topic=orders&partition=0&offset=0&follow=true")

@@ -1,6 +1,6 @@
 package io.ottla.http.api;
 
-import io.ottla.disk.SystemDisk;
+import io.ottla.platform.disk.SystemDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

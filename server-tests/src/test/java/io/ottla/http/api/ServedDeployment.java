@@ -1,22 +1,22 @@
 package io.ottla.http.api;
 
-import io.ottla.access.caller.Entrance;
-import io.ottla.access.token.TokenFile;
-import io.ottla.access.token.Tokens;
-import io.ottla.broker.UseCases;
-import io.ottla.broker.host.BrokerSettings;
-import io.ottla.broker.host.Deployment;
-import io.ottla.broker.port.KafkaAddress;
-import io.ottla.broker.port.KafkaPorts;
-import io.ottla.broker.port.ServerAddress;
-import io.ottla.broker.space.DiskReserve;
-import io.ottla.broker.webhook.TargetConnection;
-import io.ottla.broker.webhook.TargetRules;
-import io.ottla.disk.SystemDisk;
-import io.ottla.http.head.Sites;
-import io.ottla.http.metrics.KafkaNumbers;
+import io.ottla.security.authentication.AuthenticatorChain;
+import io.ottla.security.token.TokenFile;
+import io.ottla.security.token.Tokens;
+import io.ottla.service.Services;
+import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.listener.KafkaAddress;
+import io.ottla.cluster.listener.KafkaPorts;
+import io.ottla.cluster.listener.ServerAddress;
+import io.ottla.cluster.directory.space.DiskReserve;
+import io.ottla.service.webhook.WebhookClient;
+import io.ottla.service.webhook.TargetRules;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.http.wire.head.AllowedOrigins;
+import io.ottla.http.handler.metrics.KafkaStats;
 import io.ottla.http.server.HttpServer;
-import io.ottla.replication.group.ReplicationSettings;
+import io.ottla.replication.api.ReplicationSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,16 +28,16 @@ import java.util.Optional;
 /** A deployment in a directory of the test's, behind a listener on a port of its own. */
 final class ServedDeployment implements AutoCloseable {
   private final Deployment deployment;
-  private final UseCases useCases;
+  private final Services useCases;
   private final HttpServer server;
 
   private ServedDeployment(Deployment deployment, HttpServer.Config config) {
     this.deployment = deployment;
     this.useCases =
-        UseCases.of(
+        Services.of(
             deployment,
             InstantSource.system(),
-            new TargetConnection(new TargetRules(true, List.of())));
+            new WebhookClient(new TargetRules(true, List.of())));
     this.server = HttpServer.start(config);
     server.serve(useCases);
   }
@@ -55,10 +55,10 @@ final class ServedDeployment implements AutoCloseable {
         new HttpServer.Config("127.0.0.1", 0)
             .securedBy(
                 new HttpServer.Security(
-                    Entrance.OPEN,
+                    AuthenticatorChain.OPEN,
                     Optional.of(new Tokens(tokens, InstantSource.system())),
                     Optional.empty(),
-                    Sites.of("127.0.0.1"))));
+                    AllowedOrigins.of("127.0.0.1"))));
   }
 
   /** Opens a deployment that is protected like this. */
@@ -117,7 +117,7 @@ final class ServedDeployment implements AutoCloseable {
   }
 
   /** Shows these numbers as those of Kafka's clients. */
-  void showKafka(KafkaNumbers numbers) {
+  void showKafka(KafkaStats numbers) {
     server.showKafka(() -> numbers);
   }
 

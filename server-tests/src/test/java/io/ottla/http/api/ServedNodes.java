@@ -2,19 +2,19 @@ package io.ottla.http.api;
 
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.broker.UseCases;
-import io.ottla.broker.host.BrokerSettings;
-import io.ottla.broker.host.Deployment;
-import io.ottla.broker.node.NodeConfig;
-import io.ottla.broker.node.Nodes;
-import io.ottla.broker.port.KafkaAddress;
-import io.ottla.broker.port.ServerAddress;
-import io.ottla.broker.space.DiskReserve;
-import io.ottla.broker.webhook.TargetConnection;
-import io.ottla.broker.webhook.TargetRules;
-import io.ottla.disk.SystemDisk;
+import io.ottla.service.Services;
+import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.membership.NodeConfig;
+import io.ottla.cluster.membership.Nodes;
+import io.ottla.cluster.listener.KafkaAddress;
+import io.ottla.cluster.listener.ServerAddress;
+import io.ottla.cluster.directory.space.DiskReserve;
+import io.ottla.service.webhook.WebhookClient;
+import io.ottla.service.webhook.TargetRules;
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.http.server.HttpServer;
-import io.ottla.replication.group.ReplicationSettings;
+import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -46,7 +46,7 @@ final class ServedNodes implements AutoCloseable {
   }
 
   /** A node that runs. */
-  private record Node(Deployment deployment, UseCases useCases, HttpServer server) {
+  private record Node(Deployment deployment, Services useCases, HttpServer server) {
     static Node open(Path directory, List<String> join, String own, InstantSource clock)
         throws IOException {
       HttpServer server = HttpServer.start(new HttpServer.Config("127.0.0.1", 0));
@@ -66,8 +66,8 @@ final class ServedNodes implements AutoCloseable {
                       Duration.ofMillis(50)),
                   DiskReserve.usual()),
               () -> join(directory, join, own, clock, server));
-      UseCases useCases =
-          UseCases.of(deployment, clock, new TargetConnection(new TargetRules(true, List.of())));
+      Services useCases =
+          Services.of(deployment, clock, new WebhookClient(new TargetRules(true, List.of())));
       server.serve(useCases);
       return new Node(deployment, useCases, server);
     }

@@ -1,7 +1,7 @@
 package io.ottla.http.api;
 
-import io.ottla.disk.SystemDisk;
-import io.ottla.http.metrics.KafkaNumbers;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.http.handler.metrics.KafkaStats;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -57,7 +57,7 @@ final class SharedDeployment implements BeforeAllCallback, AfterAllCallback {
   }
 
   /** Shows these numbers as those of Kafka's clients. */
-  void showKafka(KafkaNumbers numbers) {
+  void showKafka(KafkaStats numbers) {
     served.showKafka(numbers);
   }
 

@@ -4,13 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.access.caller.Entrance;
-import io.ottla.access.certificate.CertificateAuthority;
-import io.ottla.access.certificate.Pem;
-import io.ottla.access.certificate.TestCertificates;
-import io.ottla.access.certificate.TlsFiles;
-import io.ottla.access.certificate.TlsIdentity;
-import io.ottla.http.head.Sites;
+import io.ottla.security.authentication.AuthenticatorChain;
+import io.ottla.security.tls.CertificateAuthority;
+import io.ottla.security.tls.Pem;
+import io.ottla.security.tls.TestCertificates;
+import io.ottla.security.tls.TlsFiles;
+import io.ottla.security.tls.TlsIdentity;
+import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.http.server.HttpServer;
 import java.io.IOException;
 import java.io.InputStream;
@@ -58,10 +58,10 @@ class TlsTest {
         ServedDeployment.open(
             directory.resolve("data"),
             new HttpServer.Security(
-                Entrance.OPEN,
+                AuthenticatorChain.OPEN,
                 Optional.empty(),
                 Optional.of(identity),
-                new Sites("127.0.0.1", true, Set.of(), Set.of("https://app.example.org"))));
+                new AllowedOrigins("127.0.0.1", true, Set.of(), Set.of("https://app.example.org"))));
   }
 
   private TlsFiles files() {
@@ -192,7 +192,7 @@ class TlsTest {
   /** Returns the names of our own headers that answers have, as the description lists them. */
   private static List<String> describedHeaders() throws IOException {
     try (InputStream description =
-        TlsTest.class.getResourceAsStream("/io/ottla/http/page/openapi.yaml")) {
+        TlsTest.class.getResourceAsStream("/io/ottla/http/handler/page/openapi.yaml")) {
       return new String(description.readAllBytes(), UTF_8)
           .lines()
           .map(String::strip)

@@ -2,10 +2,10 @@ package io.ottla.http.problem;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.broker.answer.Fact;
-import io.ottla.broker.answer.Refusal;
-import io.ottla.broker.answer.RefusalCode;
-import io.ottla.http.reply.Reply;
+import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.http.wire.response.Reply;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -19,8 +19,8 @@ class ProblemTest {
 
   @ParameterizedTest
   @EnumSource
-  void givesEveryRefusalAStatusAndADocument(RefusalCode code) {
-    Reply.Whole reply = Reply.problem(Problem.of(Refusal.of(code, "a \"sentence\"\n")));
+  void givesEveryRefusalAStatusAndADocument(ErrorCode code) {
+    Reply.Whole reply = Reply.problem(Problem.of(ServiceError.of(code, "a \"sentence\"\n")));
     JsonNode document = MAPPER.readTree(reply.body().toByteArray());
 
     assertThat(reply.status()).isBetween(400, 599);
@@ -36,13 +36,13 @@ class ProblemTest {
   void writesTheFactsOfARefusalInTheirOrder() {
     Problem problem =
         Problem.of(
-            Refusal.of(RefusalCode.CLUSTER_REQUIRED, "x")
+            ServiceError.of(ErrorCode.CLUSTER_REQUIRED, "x")
                 .inField("offset")
                 .atIndex(3)
-                .with(new Fact.Candidates(List.of("a", "b")))
-                .with(new Fact.Partition(2))
-                .with(new Fact.StartOffset(17))
-                .with(new Fact.EndOffset(1L << 40))
+                .with(new ErrorDetail.Candidates(List.of("a", "b")))
+                .with(new ErrorDetail.Partition(2))
+                .with(new ErrorDetail.StartOffset(17))
+                .with(new ErrorDetail.EndOffset(1L << 40))
                 .retryAfterSeconds(60)
                 .notAppended());
 
@@ -68,7 +68,7 @@ class ProblemTest {
 
   @Test
   void sendsTheRetryAfterOfTheRefusal() {
-    Refusal refusal = Refusal.of(RefusalCode.OVERLOADED, "x").retryAfterSeconds(7);
+    ServiceError refusal = ServiceError.of(ErrorCode.OVERLOADED, "x").retryAfterSeconds(7);
 
     assertThat(Reply.problem(Problem.of(refusal)).headers()).containsEntry("Retry-After", "7");
   }

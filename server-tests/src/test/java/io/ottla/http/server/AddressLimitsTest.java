@@ -3,19 +3,19 @@ package io.ottla.http.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.access.caller.Entrance;
-import io.ottla.access.certificate.CertificateAuthority;
-import io.ottla.access.certificate.Pem;
-import io.ottla.access.certificate.TestCertificates;
-import io.ottla.access.certificate.TlsFiles;
-import io.ottla.access.certificate.TlsIdentity;
-import io.ottla.http.admission.AddressLimit;
-import io.ottla.http.head.Sites;
+import io.ottla.security.authentication.AuthenticatorChain;
+import io.ottla.security.tls.CertificateAuthority;
+import io.ottla.security.tls.Pem;
+import io.ottla.security.tls.TestCertificates;
+import io.ottla.security.tls.TlsFiles;
+import io.ottla.security.tls.TlsIdentity;
+import io.ottla.http.security.AddressLimit;
+import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.http.json.JsonBuffer;
-import io.ottla.http.reply.Reply;
-import io.ottla.http.reply.StreamBody;
-import io.ottla.http.reply.StreamOutput;
-import io.ottla.http.request.Route;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.http.wire.response.StreamBody;
+import io.ottla.http.wire.response.StreamOutput;
+import io.ottla.http.routing.Route;
 import io.ottla.http.server.RawHttp.Answer;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -92,10 +92,10 @@ class AddressLimitsTest {
             usual.onDeaf(),
             limits,
             new HttpServer.Security(
-                Entrance.OPEN,
+                AuthenticatorChain.OPEN,
                 Optional.empty(),
                 tls,
-                new Sites("127.0.0.1", tls.isPresent(), Set.of(), Set.of()))),
+                new AllowedOrigins("127.0.0.1", tls.isPresent(), Set.of(), Set.of()))),
         new RouteTable(
             List.of(
                 Route.of("GET", "/one", _ -> Reply.json(200, new JsonBuffer(8).raw("1"))),

@@ -1,15 +1,15 @@
 package io.ottla.http.server;
 
-import io.ottla.access.token.TokenFile;
-import io.ottla.access.token.Tokens;
-import io.ottla.broker.UseCases;
-import io.ottla.broker.host.BrokerSettings;
-import io.ottla.broker.host.Deployment;
-import io.ottla.disk.SystemDisk;
-import io.ottla.http.caller.AuditEntries;
-import io.ottla.http.metrics.ServerCounts;
-import io.ottla.http.request.Route;
-import io.ottla.replication.group.ReplicationSettings;
+import io.ottla.security.token.TokenFile;
+import io.ottla.security.token.Tokens;
+import io.ottla.service.Services;
+import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.runtime.Deployment;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.http.handler.audit.AuditEntries;
+import io.ottla.http.handler.metrics.ServerCounts;
+import io.ottla.http.routing.Route;
+import io.ottla.replication.api.ReplicationSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,7 +20,7 @@ import java.util.Optional;
 /** All routes over a deployment without clusters: requests are read, and then find nothing. */
 final class EmptyDeployment implements AutoCloseable {
   private final Deployment deployment;
-  private final UseCases useCases;
+  private final Services useCases;
   private final Tokens tokens;
 
   EmptyDeployment(Path directory) throws IOException {
@@ -36,7 +36,7 @@ final class EmptyDeployment implements AutoCloseable {
                 new SystemDisk(),
                 InstantSource.system(),
                 settings));
-    useCases = UseCases.of(deployment, InstantSource.system());
+    useCases = Services.of(deployment, InstantSource.system());
     tokens =
         new Tokens(
             new TokenFile(new SystemDisk(), directory.resolve("tokens.json")),

@@ -2,13 +2,13 @@ package io.ottla.http.server;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ottla.broker.answer.Answer;
-import io.ottla.broker.answer.Refusal;
-import io.ottla.broker.answer.RefusalCode;
-import io.ottla.broker.append.Event;
-import io.ottla.broker.produce.ProduceEvents.StreamRequest;
-import io.ottla.broker.produce.ProduceStream;
-import io.ottla.broker.produce.ProduceStream.CommittedRange;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.cluster.append.Event;
+import io.ottla.service.produce.ProduceEvents.StreamRequest;
+import io.ottla.service.produce.ProduceStream;
+import io.ottla.service.produce.ProduceStream.CommittedRange;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,28 +37,28 @@ final class FakeStream implements ProduceStream {
   boolean keeps = true;
   volatile long count;
   volatile boolean finished;
-  volatile Refusal refusal;
+  volatile ServiceError refusal;
   volatile long refusesFrom = Long.MAX_VALUE;
   volatile StreamRequest request;
   private final SortedMap<Integer, CommittedRange> extents = new TreeMap<>();
 
-  Answer<ProduceStream> open(StreamRequest asked) {
+  ServiceResult<ProduceStream> open(StreamRequest asked) {
     request = asked;
     return asked.topic().equals("none")
-        ? Answer.refused(
-            Refusal.of(RefusalCode.TOPIC_NOT_FOUND, "there is no topic none").notAppended())
-        : Answer.ok(this);
+        ? ServiceResult.refused(
+            ServiceError.of(ErrorCode.TOPIC_NOT_FOUND, "there is no topic none").notAppended())
+        : ServiceResult.ok(this);
   }
 
   @Override
-  public Refusal check(Event event) {
+  public ServiceError check(Event event) {
     return event.key() != null && text(event.key()).equals(TOO_LARGE_KEY)
-        ? Refusal.of(RefusalCode.RECORD_TOO_LARGE, "too large").notAppended()
+        ? ServiceError.of(ErrorCode.RECORD_TOO_LARGE, "too large").notAppended()
         : null;
   }
 
   @Override
-  public Optional<Refusal> append(List<NumberedEvent> events) {
+  public Optional<ServiceError> append(List<NumberedEvent> events) {
     gate.acquireUninterruptibly();
     long before = count;
     if (before + events.size() > refusesFrom) {
@@ -93,7 +93,7 @@ final class FakeStream implements ProduceStream {
   }
 
   @Override
-  public Optional<Refusal> finish() {
+  public Optional<ServiceError> finish() {
     finished = true;
     return Optional.empty();
   }

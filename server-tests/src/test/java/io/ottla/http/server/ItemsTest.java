@@ -4,15 +4,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.ottla.broker.answer.Fact;
-import io.ottla.broker.answer.Refusal;
-import io.ottla.broker.answer.RefusalCode;
-import io.ottla.http.head.RequestHeaders;
+import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.reply.Reply;
-import io.ottla.http.request.Request;
-import io.ottla.http.request.RequestHandler;
-import io.ottla.http.upload.PostEventItems;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.http.routing.Request;
+import io.ottla.http.routing.RequestHandler;
+import io.ottla.http.handler.upload.PostEventItems;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -34,7 +34,7 @@ class ItemsTest {
             new Request(List.of(), query, RequestHeaders.of(Map.of()), bytes, bytes.length));
   }
 
-  private Refusal refusal(Map<String, String> query, String body) {
+  private ServiceError refusal(Map<String, String> query, String body) {
     return catchThrowableOfType(InvalidJsonException.class, () -> post(query, body)).refusal();
   }
 
@@ -99,12 +99,12 @@ class ItemsTest {
 
   @Test
   void oneBadElementRefusesThemAllAndIsNamed() {
-    Refusal unknown = refusal(Map.of("topic", "t"), "[{\"value\":1},{\"log\":1}]");
-    Refusal tooLarge = refusal(Map.of("topic", "t"), "[{},{},{\"key\":\"too large\"}]");
+    ServiceError unknown = refusal(Map.of("topic", "t"), "[{\"value\":1},{\"log\":1}]");
+    ServiceError tooLarge = refusal(Map.of("topic", "t"), "[{},{},{\"key\":\"too large\"}]");
 
-    assertThat(unknown.facts()).contains(new Fact.Index(1), new Fact.Field("log"));
+    assertThat(unknown.facts()).contains(new ErrorDetail.Index(1), new ErrorDetail.Field("log"));
     assertThat(unknown.detail()).contains("items=value");
-    assertThat(tooLarge.facts()).contains(new Fact.Index(2));
+    assertThat(tooLarge.facts()).contains(new ErrorDetail.Index(2));
     assertThat(stream.values).isEmpty();
   }
 
@@ -114,7 +114,7 @@ class ItemsTest {
     String body =
         IntStream.range(0, 10).mapToObj(_ -> large).collect(Collectors.joining(",", "[", "]"));
     stream.refusesFrom = 5;
-    stream.refusal = Refusal.of(RefusalCode.NOT_COMMITTED, "by the test").perhapsAppended();
+    stream.refusal = ServiceError.of(ErrorCode.NOT_COMMITTED, "by the test").perhapsAppended();
 
     Reply.Whole reply = post(Map.of("topic", "t", "items", "value"), body);
 

@@ -3,20 +3,20 @@ package io.ottla.http.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.helidon.webserver.CloseConnectionException;
-import io.ottla.broker.node.NodeConfig;
-import io.ottla.broker.node.Nodes;
-import io.ottla.disk.SystemDisk;
-import io.ottla.http.admission.AddressLimit;
-import io.ottla.http.body.BodyReader;
-import io.ottla.http.head.Media;
+import io.ottla.cluster.membership.NodeConfig;
+import io.ottla.cluster.membership.Nodes;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.http.security.AddressLimit;
+import io.ottla.http.wire.body.BodyReader;
+import io.ottla.http.wire.head.Media;
 import io.ottla.http.json.JsonBuffer;
-import io.ottla.http.relay.Relay;
-import io.ottla.http.reply.CopiedAnswer;
-import io.ottla.http.reply.Reply;
-import io.ottla.http.request.Route;
-import io.ottla.http.request.Route.Handling;
-import io.ottla.peer.PeerConnection;
-import io.ottla.replication.group.ReplicationSettings;
+import io.ottla.http.proxy.RequestForwarder;
+import io.ottla.http.wire.response.ForwardedResponse;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.http.routing.Route;
+import io.ottla.http.routing.Route.Handling;
+import io.ottla.replication.rpc.PeerConnection;
+import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.FreePorts;
 import java.io.DataOutputStream;
@@ -232,7 +232,7 @@ class RelayedRequestsTest {
   @Test
   void aRequestIsPassedOnOnlyOnce() throws Exception {
     int other = 6 - leading() - following();
-    try (PeerConnection connection = nodes.get(other - 1).open(following(), Relay.SERVICE);
+    try (PeerConnection connection = nodes.get(other - 1).open(following(), RequestForwarder.SERVICE);
         RawHttp http = new RawHttp(connection.socket())) {
       DataOutputStream client = new DataOutputStream(connection.socket().getOutputStream());
       client.writeByte(4);
@@ -244,7 +244,7 @@ class RelayedRequestsTest {
           http.send("GET /who HTTP/1.1\r\nHost: localhost\r\n\r\n").readToEnd().only();
 
       assertThat(answer.status()).isEqualTo(503);
-      assertThat(answer.header(CopiedAnswer.NOT_LEADING)).isEqualTo("true");
+      assertThat(answer.header(ForwardedResponse.NOT_LEADING)).isEqualTo("true");
       assertThat(handledBy).isEmpty();
     }
   }

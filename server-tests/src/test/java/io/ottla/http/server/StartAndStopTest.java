@@ -3,10 +3,10 @@ package io.ottla.http.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.http.reply.Reply;
-import io.ottla.http.reply.StreamBody;
-import io.ottla.http.reply.StreamOutput;
-import io.ottla.http.request.Route;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.http.wire.response.StreamBody;
+import io.ottla.http.wire.response.StreamOutput;
+import io.ottla.http.routing.Route;
 import io.ottla.http.server.RawHttp.Answer;
 import io.ottla.http.server.RawHttp.Exchange;
 import java.io.IOException;

@@ -5,10 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.helidon.common.buffers.BufferData;
 import io.helidon.common.buffers.DataWriter;
 import io.helidon.webserver.ConnectionContext;
-import io.ottla.broker.memory.MemoryClaim;
-import io.ottla.http.reply.SlowClients;
-import io.ottla.http.reply.StreamBody;
-import io.ottla.http.reply.StreamOutput;
+import io.ottla.platform.memory.MemoryReservation;
+import io.ottla.http.wire.response.SlowClients;
+import io.ottla.http.wire.response.StreamBody;
+import io.ottla.http.wire.response.StreamOutput;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -41,7 +41,7 @@ public final class StreamTaker {
         SlowClients.start(new SlowClients.HttpTimeouts(minute, minute, minute, Long.MAX_VALUE))) {
       body.writeTo(
           new StreamOutput(
-              clients, clients.begin(connection, false), MemoryClaim.unbounded(), false));
+              clients, clients.begin(connection, false), MemoryReservation.unbounded(), false));
     }
     return taken.toString(UTF_8);
   }

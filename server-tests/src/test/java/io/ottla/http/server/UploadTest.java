@@ -5,17 +5,17 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.broker.answer.Refusal;
-import io.ottla.broker.answer.RefusalCode;
-import io.ottla.broker.produce.ProducerSequence;
-import io.ottla.http.head.Media;
-import io.ottla.http.reply.Reply;
-import io.ottla.http.reply.SlowClients;
-import io.ottla.http.request.Route;
-import io.ottla.http.request.Route.Handling;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.service.produce.ProducerSequence;
+import io.ottla.http.wire.head.Media;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.http.wire.response.SlowClients;
+import io.ottla.http.routing.Route;
+import io.ottla.http.routing.Route.Handling;
 import io.ottla.http.server.RawHttp.Answer;
 import io.ottla.http.server.RawHttp.Exchange;
-import io.ottla.http.upload.PostEventLines;
+import io.ottla.http.handler.upload.PostEventLines;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.time.Duration;
@@ -481,7 +481,7 @@ class UploadTest {
   void whatIsRefusedIsAnsweredWhileTheClientGoesOnSending() throws IOException {
     stream.keeps = false;
     stream.refusesFrom = 0;
-    stream.refusal = Refusal.of(RefusalCode.NOT_COMMITTED, "by the test").perhapsAppended();
+    stream.refusal = ServiceError.of(ErrorCode.NOT_COMMITTED, "by the test").perhapsAppended();
     byte[] lines = "12345\n".repeat(20_000).getBytes(UTF_8);
     try (RawHttp http = new RawHttp(server.port())) {
       http.send(head(VALUES, "Transfer-Encoding: chunked\r\n"));

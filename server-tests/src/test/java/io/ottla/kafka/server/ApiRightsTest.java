@@ -3,15 +3,15 @@ package io.ottla.kafka.server;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.access.caller.Authentication;
-import io.ottla.access.caller.Authenticator;
-import io.ottla.access.caller.Entrance;
-import io.ottla.access.caller.Principal;
-import io.ottla.access.caller.RateLimits;
-import io.ottla.access.right.Action;
-import io.ottla.access.right.Rights;
-import io.ottla.broker.memory.MemoryShare;
-import io.ottla.kafka.cluster.FirstUse;
+import io.ottla.security.authentication.Authentication;
+import io.ottla.security.authentication.Authenticator;
+import io.ottla.security.authentication.AuthenticatorChain;
+import io.ottla.security.authentication.Principal;
+import io.ottla.security.authentication.RateLimits;
+import io.ottla.security.authorization.Action;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.platform.memory.MemoryPool;
+import io.ottla.kafka.handler.cluster.AutoTopicCreation;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.wire.Records;
 import java.io.IOException;
@@ -95,7 +95,7 @@ class ApiRightsTest {
       return Optional.of(
           new Principal(
               "test",
-              Rights.parse(credentials),
+              Permissions.parse(credentials),
               RateLimits.NONE,
               credentials,
               Authentication.TOKEN));
@@ -123,12 +123,12 @@ class ApiRightsTest {
           key, version, Optional.empty(), Optional.empty(), key.messageType.newRequest());
     }
 
-    boolean isAllowed(Rights rights) {
+    boolean isAllowed(Permissions rights) {
       return (!(key == ApiKeys.TXN_OFFSET_COMMIT
                   || (key == ApiKeys.DESCRIBE_TRANSACTIONS
                       && !rights.allowEverywhere(Action.DESCRIBE)))
               || rights.allowTransactionalId("c1", "t"))
-          && rights.allow(ApiRight.of(key).action().orElseThrow(), Optional.of("c1"), topic, group);
+          && rights.allow(ApiPermission.of(key).action().orElseThrow(), Optional.of("c1"), topic, group);
     }
   }
 
@@ -140,14 +140,14 @@ class ApiRightsTest {
             new KafkaServer.Config(
                 "127.0.0.1",
                 TestService.HTTP_URL,
-                Entrance.guardedBy(List.of(new Trusting())),
+                AuthenticatorChain.guardedBy(List.of(new Trusting())),
                 Optional.empty(),
                 100,
-                new MemoryShare(64 << 20),
+                new MemoryPool(64 << 20),
                 KafkaServer.KafkaTimeouts.USUAL,
                 Audit.NONE),
             cluster.useCases(),
-            ApiTable.ofThisServer(FirstUse.createsNothing()));
+            ApiTable.ofThisServer(AutoTopicCreation.createsNothing()));
   }
 
   @AfterAll
@@ -434,7 +434,7 @@ class ApiRightsTest {
     List<String> wrong = new ArrayList<>();
     for (String text :
         List.of("describe:another", "describe:*", "consume:*", "produce:*", "operator")) {
-      Rights rights = Rights.parse(text);
+      Permissions rights = Permissions.parse(text);
       for (Row row : rows()) {
         Errors error = error(row, text);
         if (Audit.DENIED.contains(error) == row.isAllowed(rights)) {
@@ -541,9 +541,9 @@ class ApiRightsTest {
   void theTestKnowsEveryApi() {
     assertThat(rows().stream().map(Row::key))
         .containsExactlyInAnyOrderElementsOf(
-            ApiTable.ofThisServer(FirstUse.createsNothing()).all().stream()
+            ApiTable.ofThisServer(AutoTopicCreation.createsNothing()).all().stream()
                 .<ApiKeys>map(Api::key)
-                .filter(key -> ApiRight.of(key).action().isPresent())
+                .filter(key -> ApiPermission.of(key).action().isPresent())
                 .toList());
   }
 }

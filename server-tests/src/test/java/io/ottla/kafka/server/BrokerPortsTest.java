@@ -3,24 +3,24 @@ package io.ottla.kafka.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.access.right.Rights;
-import io.ottla.broker.UseCases;
-import io.ottla.broker.administer.ClusterDescription;
-import io.ottla.broker.administer.ClusterDescription.BrokerDescription;
-import io.ottla.broker.administer.Clusters;
-import io.ottla.broker.administer.Clusters.StopMode;
-import io.ottla.broker.answer.Answer;
-import io.ottla.broker.answer.RefusalCode;
-import io.ottla.broker.host.BrokerSettings;
-import io.ottla.broker.host.Deployment;
-import io.ottla.broker.port.Advertised;
-import io.ottla.broker.port.KafkaAddress;
-import io.ottla.broker.port.KafkaPorts;
-import io.ottla.broker.port.ServerAddress;
-import io.ottla.broker.serve.BrokerEndpoint;
-import io.ottla.broker.space.DiskReserve;
-import io.ottla.disk.SystemDisk;
-import io.ottla.replication.group.ReplicationSettings;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.service.Services;
+import io.ottla.service.admin.ClusterDescription;
+import io.ottla.service.admin.ClusterDescription.BrokerDescription;
+import io.ottla.service.admin.Clusters;
+import io.ottla.service.admin.Clusters.StopMode;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.listener.AdvertisedAddress;
+import io.ottla.cluster.listener.KafkaAddress;
+import io.ottla.cluster.listener.KafkaPorts;
+import io.ottla.cluster.listener.ServerAddress;
+import io.ottla.cluster.api.BrokerEndpoint;
+import io.ottla.cluster.directory.space.DiskReserve;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.testkit.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -56,10 +56,10 @@ class BrokerPortsTest {
   @TempDir private Path directory;
   private ServerSocket usual;
   private Deployment deployment;
-  private UseCases useCases;
+  private Services useCases;
   private KafkaServer server;
   private BrokerPorts ports;
-  private List<Advertised> advertised = List.of(Advertised.parse("kafka.test"));
+  private List<AdvertisedAddress> advertised = List.of(AdvertisedAddress.parse("kafka.test"));
 
   @BeforeEach
   void start() throws IOException {
@@ -93,7 +93,7 @@ class BrokerPortsTest {
                     Duration.ofMillis(50),
                     Duration.ofMillis(50)),
                 DiskReserve.usual()));
-    useCases = UseCases.of(deployment, InstantSource.system());
+    useCases = Services.of(deployment, InstantSource.system());
     server = KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1:1"), useCases);
   }
 
@@ -111,7 +111,7 @@ class BrokerPortsTest {
     usual.close();
   }
 
-  private Answer<ClusterDescription> create(String name, int brokers, OptionalInt kafkaPort) {
+  private ServiceResult<ClusterDescription> create(String name, int brokers, OptionalInt kafkaPort) {
     return useCases
         .clusters()
         .create(
@@ -125,13 +125,13 @@ class BrokerPortsTest {
   }
 
   private ClusterDescription described(String name) {
-    return value(useCases.describeClusters(Rights.ALL).one(name));
+    return value(useCases.describeClusters(Permissions.ALL).one(name));
   }
 
-  private static <T> T value(Answer<T> answer) {
+  private static <T> T value(ServiceResult<T> answer) {
     return switch (answer) {
-      case Answer.Ok<T>(T value) -> value;
-      case Answer.Refused<T> refused -> throw new AssertionError("refused: " + refused);
+      case ServiceResult.Ok<T>(T value) -> value;
+      case ServiceResult.Refused<T> refused -> throw new AssertionError("refused: " + refused);
     };
   }
 
@@ -216,7 +216,7 @@ class BrokerPortsTest {
   private void advertise(String... addresses) throws IOException {
     close();
     usual.close();
-    advertised = Stream.of(addresses).map(Advertised::parse).toList();
+    advertised = Stream.of(addresses).map(AdvertisedAddress::parse).toList();
     open();
   }
 
@@ -284,8 +284,8 @@ class BrokerPortsTest {
     var refused = useCases.clusters().alter("c1", OptionalInt.of(usual.getLocalPort()));
     assertThat(refused)
         .isInstanceOfSatisfying(
-            Answer.Refused.class,
-            refusal -> assertThat(refusal.refusal().code()).isEqualTo(RefusalCode.PORT_IN_USE));
+            ServiceResult.Refused.class,
+            refusal -> assertThat(refusal.refusal().code()).isEqualTo(ErrorCode.PORT_IN_USE));
     assertThat(open(described("c1"))).isEqualTo(before);
 
     ClusterDescription closed =

@@ -2,11 +2,11 @@ package io.ottla.kafka.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.access.caller.Authentication;
-import io.ottla.access.caller.Principal;
-import io.ottla.access.caller.RateLimits;
-import io.ottla.access.right.Rights;
-import io.ottla.kafka.cluster.FirstUse;
+import io.ottla.security.authentication.Authentication;
+import io.ottla.security.authentication.Principal;
+import io.ottla.security.authentication.RateLimits;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.kafka.handler.cluster.AutoTopicCreation;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Client;
@@ -51,7 +51,7 @@ class EveryApiTest {
   }
 
   private static List<Api<?>> apis() {
-    return ApiTable.ofThisServer(FirstUse.createsNothing()).all().stream()
+    return ApiTable.ofThisServer(AutoTopicCreation.createsNothing()).all().stream()
         .filter(api -> api.key() != ApiKeys.SASL_HANDSHAKE)
         .filter(api -> api.key() != ApiKeys.SASL_AUTHENTICATE)
         .sorted(Comparator.comparingInt(api -> api.key().id))
@@ -64,7 +64,7 @@ class EveryApiTest {
    * @return the answer; null if there is none
    */
   private static <T extends ApiMessage> ApiMessage answer(
-      Api<T> api, short version, byte[] request, Rights rights) throws InterruptedException {
+      Api<T> api, short version, byte[] request, Permissions rights) throws InterruptedException {
     var in = new ByteBufferAccessor(ByteBuffer.wrap(request, 4, request.length - 4).slice());
     new RequestHeaderData(in, api.key().requestHeaderVersion(version));
     @SuppressWarnings("unchecked")
@@ -92,7 +92,7 @@ class EveryApiTest {
         for (int i = 0; i < REQUESTS; i++) {
           byte[] request = messages.request(api.key(), version, i);
           try {
-            ApiMessage answer = answer(api, version, request, Rights.ALL);
+            ApiMessage answer = answer(api, version, request, Permissions.ALL);
             if (answer != null) {
               ReplyBuffer.of(i, api.key(), version, answer);
             }

@@ -2,7 +2,7 @@ package io.ottla.kafka.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.kafka.cluster.FirstUse;
+import io.ottla.kafka.handler.cluster.AutoTopicCreation;
 import io.ottla.kafka.request.Api;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -41,7 +41,7 @@ class HostileFramesTest {
   }
 
   private void send(TestService service, int frames) {
-    List<Api<?>> apis = List.copyOf(ApiTable.ofThisServer(FirstUse.createsNothing()).all());
+    List<Api<?>> apis = List.copyOf(ApiTable.ofThisServer(AutoTopicCreation.createsNothing()).all());
     for (int i = 0; i < frames; i++) {
       Api<?> api = apis.get(random.nextInt(apis.size()));
       short version = (short) (api.lowest() + random.nextInt(api.highest() - api.lowest() + 1));

@@ -5,18 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.ottla.access.caller.ClientCertificates;
-import io.ottla.access.caller.Entrance;
-import io.ottla.access.caller.RateLimits;
-import io.ottla.access.certificate.CertificateAuthority;
-import io.ottla.access.certificate.TestCertificates;
-import io.ottla.access.certificate.TlsFiles;
-import io.ottla.access.certificate.TlsIdentity;
-import io.ottla.access.right.Rights;
-import io.ottla.access.token.TokenFile;
-import io.ottla.access.token.TokenWatch;
-import io.ottla.access.token.Tokens;
-import io.ottla.disk.SystemDisk;
+import io.ottla.security.authentication.ClientCertificates;
+import io.ottla.security.authentication.AuthenticatorChain;
+import io.ottla.security.authentication.RateLimits;
+import io.ottla.security.tls.CertificateAuthority;
+import io.ottla.security.tls.TestCertificates;
+import io.ottla.security.tls.TlsFiles;
+import io.ottla.security.tls.TlsIdentity;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.security.token.TokenFile;
+import io.ottla.security.token.TokenRegistry;
+import io.ottla.security.token.Tokens;
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.sasl.SaslSession;
@@ -70,7 +70,7 @@ class SecuredClientsTest {
   private static CertificateAuthority authority;
   private static TlsIdentity identity;
   private static Tokens tokens;
-  private static TokenWatch watch;
+  private static TokenRegistry watch;
   private static TestService service;
   private static int port;
 
@@ -86,14 +86,14 @@ class SecuredClientsTest {
     TokenFile file = new TokenFile(new SystemDisk(), directory.resolve("tokens.json"));
     tokens = new Tokens(file, InstantSource.system());
     token("first");
-    watch = TokenWatch.start(file, InstantSource.system());
-    Entrance entrance =
-        Entrance.guardedBy(
+    watch = TokenRegistry.start(file, InstantSource.system());
+    AuthenticatorChain entrance =
+        AuthenticatorChain.guardedBy(
             List.of(watch),
             Optional.of(
                 new ClientCertificates(
                     identity.clientAuthorities(),
-                    Map.of("shop", Rights.ALL),
+                    Map.of("shop", Permissions.ALL),
                     InstantSource.system())));
     service =
         new TestService(
@@ -123,7 +123,7 @@ class SecuredClientsTest {
 
   private static String token(String name, RateLimits limits) {
     try {
-      return tokens.create(name, Rights.ALL, limits, Optional.empty()).secret().reveal();
+      return tokens.create(name, Permissions.ALL, limits, Optional.empty()).secret().reveal();
     } catch (Exception e) {
       throw new AssertionError(e);
     }
@@ -305,7 +305,7 @@ class SecuredClientsTest {
   /** Returns what the first answer of SCRAM has behind its nonce: the salt and the iterations. */
   private static String saltOf(String name) throws InterruptedException {
     var session =
-        new SaslSession(Entrance.guardedBy(List.of(watch)), InetAddress.getLoopbackAddress());
+        new SaslSession(AuthenticatorChain.guardedBy(List.of(watch)), InetAddress.getLoopbackAddress());
     session.handshake(new SaslHandshakeRequestData().setMechanism("SCRAM-SHA-256"));
     byte[] first = ("n,,n=" + name + ",r=nonce").getBytes(UTF_8);
     var answer = session.authenticate(new SaslAuthenticateRequestData().setAuthBytes(first));

@@ -1,15 +1,15 @@
 package io.ottla.kafka.server;
 
-import io.ottla.broker.UseCases;
-import io.ottla.broker.administer.Clusters;
-import io.ottla.broker.administer.Topics;
-import io.ottla.broker.answer.Answer;
-import io.ottla.broker.host.BrokerSettings;
-import io.ottla.broker.host.Deployment;
-import io.ottla.disk.SystemDisk;
-import io.ottla.kafka.request.Seat;
-import io.ottla.log.batch.Compression;
-import io.ottla.replication.group.ReplicationSettings;
+import io.ottla.service.Services;
+import io.ottla.service.admin.Clusters;
+import io.ottla.service.admin.Topics;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.runtime.Deployment;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.kafka.request.ListenerBroker;
+import io.ottla.storage.record.Compression;
+import io.ottla.replication.api.ReplicationSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,7 +25,7 @@ final class ServedCluster implements AutoCloseable {
   static final String TOPIC = "orders";
 
   private final Deployment deployment;
-  private final UseCases useCases;
+  private final Services useCases;
 
   ServedCluster(Path directory) throws IOException {
     deployment =
@@ -42,7 +42,7 @@ final class ServedCluster implements AutoCloseable {
                     50,
                     Duration.ofMillis(50),
                     Duration.ofMillis(50))));
-    useCases = UseCases.of(deployment, InstantSource.system());
+    useCases = Services.of(deployment, InstantSource.system());
     value(
         useCases
             .clusters()
@@ -71,18 +71,18 @@ final class ServedCluster implements AutoCloseable {
                     Optional.empty())));
   }
 
-  Seat seat() {
-    return new Seat(value(deployment.cluster(Optional.of("c1"))), 1);
+  ListenerBroker seat() {
+    return new ListenerBroker(value(deployment.cluster(Optional.of("c1"))), 1);
   }
 
-  UseCases useCases() {
+  Services useCases() {
     return useCases;
   }
 
-  private static <T> T value(Answer<T> answer) {
+  private static <T> T value(ServiceResult<T> answer) {
     return switch (answer) {
-      case Answer.Ok<T>(T value) -> value;
-      case Answer.Refused<T> refused -> throw new AssertionError("refused: " + refused);
+      case ServiceResult.Ok<T>(T value) -> value;
+      case ServiceResult.Refused<T> refused -> throw new AssertionError("refused: " + refused);
     };
   }
 

@@ -1,9 +1,9 @@
 package io.ottla.kafka.server;
 
-import io.ottla.access.caller.Entrance;
-import io.ottla.access.certificate.TlsIdentity;
-import io.ottla.broker.memory.MemoryShare;
-import io.ottla.kafka.cluster.FirstUse;
+import io.ottla.security.authentication.AuthenticatorChain;
+import io.ottla.security.tls.TlsIdentity;
+import io.ottla.platform.memory.MemoryPool;
+import io.ottla.kafka.handler.cluster.AutoTopicCreation;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
@@ -26,7 +26,7 @@ final class TestService implements AutoCloseable {
   private static final Set<ApiKeys> OWN =
       Set.of(ApiKeys.API_VERSIONS, ApiKeys.SASL_HANDSHAKE, ApiKeys.SASL_AUTHENTICATE);
 
-  final MemoryShare memory = new MemoryShare(64 << 20);
+  final MemoryPool memory = new MemoryPool(64 << 20);
 
   /** The first notes for the audit log. */
   final Queue<Audit.AuditNote> audited = new ArrayBlockingQueue<>(100);
@@ -38,13 +38,13 @@ final class TestService implements AutoCloseable {
   }
 
   TestService(List<Api<?>> apis, KafkaServer.KafkaTimeouts limits) {
-    this(apis, limits, Entrance.OPEN, Optional.empty());
+    this(apis, limits, AuthenticatorChain.OPEN, Optional.empty());
   }
 
   TestService(
       List<Api<?>> apis,
       KafkaServer.KafkaTimeouts limits,
-      Entrance entrance,
+      AuthenticatorChain entrance,
       Optional<TlsIdentity> tls) {
     server =
         KafkaServer.start(
@@ -56,7 +56,7 @@ final class TestService implements AutoCloseable {
 
   /** Returns all APIs of this server, with handlers that answer nothing special. */
   static List<Api<?>> everything() {
-    return ApiTable.ofThisServer(FirstUse.createsNothing()).all().stream()
+    return ApiTable.ofThisServer(AutoTopicCreation.createsNothing()).all().stream()
         .filter(api -> !OWN.contains(api.key()))
         .<Api<?>>map(TestService::withEmptyAnswers)
         .toList();

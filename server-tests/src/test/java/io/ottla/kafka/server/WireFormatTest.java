@@ -2,7 +2,7 @@ package io.ottla.kafka.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.kafka.cluster.FirstUse;
+import io.ottla.kafka.handler.cluster.AutoTopicCreation;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.wire.ClientTimes;
 import io.ottla.kafka.wire.ReplyBuffer;
@@ -27,7 +27,7 @@ class WireFormatTest {
   private static final int ANSWERS = 20;
 
   private static List<Api<?>> apis() {
-    return ApiTable.ofThisServer(FirstUse.createsNothing()).all().stream()
+    return ApiTable.ofThisServer(AutoTopicCreation.createsNothing()).all().stream()
         .sorted(Comparator.comparingInt(api -> api.key().id))
         .toList();
   }

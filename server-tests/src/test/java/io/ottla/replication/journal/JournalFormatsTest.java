@@ -1,9 +1,9 @@
 package io.ottla.replication.journal;
 
-import io.ottla.disk.ForgetfulDisk;
-import io.ottla.replication.group.Checkpoint;
-import io.ottla.replication.group.CheckpointStore;
-import io.ottla.replication.group.ReplicatedState.PinnedFile;
+import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.replication.api.Checkpoint;
+import io.ottla.replication.api.CheckpointStore;
+import io.ottla.replication.api.ReplicatedState.PinnedFile;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -30,10 +30,10 @@ class JournalFormatsTest {
 
     addEnvelope("an entry with a stamp", 6);
 
-    new CutNote(40, 7).write(disk, BROKER.resolve("current"));
+    new TruncationMarker(40, 7).write(disk, BROKER.resolve("current"));
     addFile(BROKER.resolve("cut"));
 
-    NoteFile notes = NoteFile.open(disk, BROKER).file();
+    AckWatermarkFile notes = AckWatermarkFile.open(disk, BROKER).file();
     notes.write(noted(41));
     notes.write(noted(42));
     notes.writeUnforced(noted(43));
@@ -49,11 +49,11 @@ class JournalFormatsTest {
     golden.verify();
   }
 
-  private static Map<UUID, GroupNote> noted(long index) {
+  private static Map<UUID, AckWatermark> noted(long index) {
     TermIndex end = TermIndex.valueOf(7, index);
     var members = Map.of(2, TermIndex.valueOf(6, 39));
     return Map.of(
-        GROUP, new GroupNote(end, TermIndex.valueOf(7, 40), 8, OptionalLong.of(9), members));
+        GROUP, new AckWatermark(end, TermIndex.valueOf(7, 40), 8, OptionalLong.of(9), members));
   }
 
   private void addEnvelope(String title, long stamp) {

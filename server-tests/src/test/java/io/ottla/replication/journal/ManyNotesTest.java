@@ -2,9 +2,9 @@ package io.ottla.replication.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.disk.Disk;
-import io.ottla.disk.ForgetfulDisk;
-import io.ottla.disk.SystemDisk;
+import io.ottla.platform.disk.Disk;
+import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SystemDisk;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -23,32 +23,32 @@ class ManyNotesTest {
   @TempDir Path directory;
   private final long seed = Long.getLong("ottla.seed", System.nanoTime());
 
-  private static Map<UUID, GroupNote> notes(int groups, long index) {
-    Map<UUID, GroupNote> notes = new HashMap<>();
+  private static Map<UUID, AckWatermark> notes(int groups, long index) {
+    Map<UUID, AckWatermark> notes = new HashMap<>();
     TermIndex end = TermIndex.valueOf(3, index);
     for (int group = 0; group < groups; group++) {
-      GroupNote note =
-          new GroupNote(end, end, 4, OptionalLong.of(index), Map.of(1, end, 2, end, 3, end));
+      AckWatermark note =
+          new AckWatermark(end, end, 4, OptionalLong.of(index), Map.of(1, end, 2, end, 3, end));
       notes.put(new UUID(7, group), note);
     }
     return notes;
   }
 
-  private static Map<UUID, GroupNote> found(Disk disk, Path directory) throws Exception {
-    return NoteFile.look(disk, directory).orElseThrow();
+  private static Map<UUID, AckWatermark> found(Disk disk, Path directory) throws Exception {
+    return AckWatermarkFile.look(disk, directory).orElseThrow();
   }
 
   @Test
   void theNotesOfTwoThousandGroupsAreKept() throws Exception {
     Disk disk = new SystemDisk();
-    try (AckNotes notes = AckNotes.open(disk, directory, 1)) {
+    try (AckWatermarks notes = AckWatermarks.open(disk, directory, 1)) {
       for (int index = 1; index <= 5; index++) {
         int now = index;
         notes.now(_ -> notes(GROUPS, now));
       }
     }
 
-    try (AckNotes notes = AckNotes.open(disk, directory, 1)) {
+    try (AckWatermarks notes = AckWatermarks.open(disk, directory, 1)) {
       assertThat(notes.all()).isEqualTo(notes(GROUPS, 5));
     }
   }
@@ -58,7 +58,7 @@ class ManyNotesTest {
     Disk disk = new SystemDisk();
     for (int groups = 1; groups <= 3 * GROUPS; groups *= 3) {
       for (int index = 1; index <= 4; index++) {
-        NoteFile file = NoteFile.open(disk, directory).file();
+        AckWatermarkFile file = AckWatermarkFile.open(disk, directory).file();
         file.writeUnforced(notes(groups, index));
         file.write(notes(groups, index + 10));
         file.close();
@@ -73,7 +73,7 @@ class ManyNotesTest {
     Random random = new Random(seed);
     Disk disk = new SystemDisk();
     Path path = directory.resolve("acked");
-    NoteFile file = NoteFile.open(disk, directory).file();
+    AckWatermarkFile file = AckWatermarkFile.open(disk, directory).file();
     file.write(notes(GROUPS, 1));
     int forced = 1;
     for (int index = 2; index < 12; index++) {
@@ -110,7 +110,7 @@ class ManyNotesTest {
     for (Path path = directory; path != null; path = path.getParent()) {
       disk.forceDirectory(path);
     }
-    NoteFile file = NoteFile.open(disk, directory).file();
+    AckWatermarkFile file = AckWatermarkFile.open(disk, directory).file();
     file.write(notes(1, 1));
     file.write(notes(GROUPS, 2));
     ForgetfulDisk grown = disk.fork();
@@ -131,7 +131,7 @@ class ManyNotesTest {
   @Test
   void theNotesOfAFewGroupsAreWrittenAsAnOlderBuildReadsThem() throws Exception {
     Disk disk = new SystemDisk();
-    NoteFile file = NoteFile.open(disk, directory).file();
+    AckWatermarkFile file = AckWatermarkFile.open(disk, directory).file();
     file.write(notes(3, 1));
     file.close();
 

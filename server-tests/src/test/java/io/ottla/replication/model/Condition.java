@@ -2,7 +2,7 @@ package io.ottla.replication.model;
 
 /** The conditions under which a replica that has lost something votes again. */
 enum Condition {
-  /** A lost replica does not vote or ack before it is rebuilt: {@code ReplicaJudge}. */
+  /** A lost replica does not vote or ack before it is rebuilt: {@code ReplicaValidator}. */
   LOST_DOES_NOT_VOTE,
   /** Only a leader is the source of a lost replica: {@code HostedReplica.leastIndexFor}. */
   SOURCE_LEADS,
@@ -16,7 +16,7 @@ enum Condition {
   ALL_TELL_THEIR_TERM,
   /** A replica whose vote is lost votes for itself: {@code ReplicaRebuild.complete}. */
   VOTES_FOR_ITSELF,
-  /** All others refuse a replaced node before its heir takes part: {@code Founding}. */
+  /** All others refuse a replaced node before its heir takes part: {@code DeploymentBootstrap}. */
   FORMER_IS_REFUSED,
   /** A copy takes the place of a journal that has no more: {@code ReplicaSource.Needed}. */
   COPY_IS_JUDGED

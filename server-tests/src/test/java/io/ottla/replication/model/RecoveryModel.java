@@ -37,7 +37,7 @@ final class RecoveryModel implements Explorer.Model<Group> {
   record Bounds(int terms, int entries, int lostDisks, Loss loss) {}
 
   enum Loss {
-    /** Everything is gone: {@code SpreadClusters}, or {@code ReplicaJudge}. */
+    /** Everything is gone: {@code ClusterReconciler}, or {@code ReplicaValidator}. */
     DISK,
     /** Only {@code raft-meta} is left of the journal's directory. */
     JOURNAL,
@@ -244,7 +244,7 @@ final class RecoveryModel implements Explorer.Model<Group> {
     }
   }
 
-  /** Returns whether a lost replica may look for a source: {@code Founding}. */
+  /** Returns whether a lost replica may look for a source: {@code DeploymentBootstrap}. */
   private boolean mayRecover(Group now, int one) {
     boolean isHeir = one == now.replaced();
     boolean isKnown = true;
@@ -284,7 +284,7 @@ final class RecoveryModel implements Explorer.Model<Group> {
         .filter(copy -> source.term() == copy.term());
   }
 
-  /** Another member accepts the source as its leader: {@code LeaderProof}. */
+  /** Another member accepts the source as its leader: {@code LeadershipConfirmation}. */
   private void prove(Group now, int witnessId, int sourceId, List<Step> steps) {
     Replica witness = now.replica(witnessId);
     Replica source = now.replica(sourceId);

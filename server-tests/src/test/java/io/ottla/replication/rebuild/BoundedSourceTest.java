@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.replication.FakeDivision;
-import io.ottla.replication.network.ReplicaSource;
+import io.ottla.replication.transport.ReplicaSource;
 import io.ottla.replication.rebuild.BoundedSource.SourceHangsException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,8 +1,8 @@
 package io.ottla.replication.rebuild;
 
-import io.ottla.disk.ForgetfulDisk;
-import io.ottla.replication.group.GroupSpec;
-import io.ottla.replication.group.ReplicaFiles;
+import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.api.ReplicaFiles;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -4,15 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.replication.FakeDivision;
-import io.ottla.replication.group.Entry;
-import io.ottla.replication.group.GroupSpec;
-import io.ottla.replication.group.ReplicatedState;
-import io.ottla.replication.group.ReplicatedState.Capture;
-import io.ottla.replication.group.ReplicatedState.LostReplicaException;
-import io.ottla.replication.group.ReplicationGroup.Leadership;
-import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
-import io.ottla.replication.group.Round;
-import io.ottla.replication.network.ClusterNetwork;
+import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.api.ReplicatedState;
+import io.ottla.replication.api.ReplicatedState.Capture;
+import io.ottla.replication.api.ReplicatedState.LostReplicaException;
+import io.ottla.replication.api.ReplicationGroup.Leadership;
+import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.Proposal;
+import io.ottla.replication.transport.ClusterNetwork;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;
@@ -72,7 +72,7 @@ class GroupReplicaTest {
     };
   }
 
-  private static TransactionContext transaction(Round round) {
+  private static TransactionContext transaction(Proposal round) {
     return FakeDivision.proxy((_, _) -> round, TransactionContext.class);
   }
 
@@ -159,7 +159,7 @@ class GroupReplicaTest {
 
   @Test
   void aRoundOfAnotherTermGetsNoPlaceAndIsNotAppended() throws Exception {
-    Round round = new Round(3, ByteBuffer.allocate(1));
+    Proposal round = new Proposal(3, ByteBuffer.allocate(1));
     engine.term = 4;
 
     assertThatThrownBy(() -> replica.preAppendTransaction(transaction(round)))
@@ -172,7 +172,7 @@ class GroupReplicaTest {
 
   @Test
   void aRoundThatWasGivenUpIsKeptOutOfTheJournal() {
-    Round round = new Round(1, ByteBuffer.allocate(1));
+    Proposal round = new Proposal(1, ByteBuffer.allocate(1));
     round.failed("its leader's broker has ended");
 
     assertThatThrownBy(() -> replica.preAppendTransaction(transaction(round)))
@@ -191,7 +191,7 @@ class GroupReplicaTest {
     engine.onSubmit =
         request -> {
           try {
-            replica.preAppendTransaction(transaction((Round) request.getMessage()));
+            replica.preAppendTransaction(transaction((Proposal) request.getMessage()));
           } catch (StateMachineException e) {
             throw new AssertionError(e);
           }

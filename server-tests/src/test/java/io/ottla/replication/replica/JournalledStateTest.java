@@ -2,7 +2,7 @@ package io.ottla.replication.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.disk.SystemDisk;
+import io.ottla.platform.disk.SystemDisk;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@ package io.ottla.replication.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
-import io.ottla.replication.group.Round;
+import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.Proposal;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,10 +14,10 @@ import org.junit.jupiter.api.Test;
 /** The outcomes of rounds under leaders that come and go, compared with what was committed. */
 class RoundOutcomesTest {
   /** An entry of a journal; without a round if it is one of the engine's own. */
-  private record Entry(long term, Round round) {}
+  private record Entry(long term, Proposal round) {}
 
-  private final PlacedRounds rounds = new PlacedRounds();
-  private final List<Round> submitted = new ArrayList<>();
+  private final PendingProposals rounds = new PendingProposals();
+  private final List<Proposal> submitted = new ArrayList<>();
 
   /** The journal of the present leader. Entries below {@link #committed} never change. */
   private final List<Entry> journal = new ArrayList<>();
@@ -35,7 +35,7 @@ class RoundOutcomesTest {
   }
 
   private void submit(Random random) {
-    Round round = new Round(term, ByteBuffer.allocate(1));
+    Proposal round = new Proposal(term, ByteBuffer.allocate(1));
     submitted.add(round);
     if (random.nextInt(10) == 0) {
       round.failed("given up before it has a place");
@@ -93,8 +93,8 @@ class RoundOutcomesTest {
       }
     }
 
-    List<Round> found = journal.stream().map(Entry::round).toList();
-    for (Round round : submitted) {
+    List<Proposal> found = journal.stream().map(Entry::round).toList();
+    for (Proposal round : submitted) {
       int index = found.indexOf(round);
       RoundOutcome outcome = round.outcome().get(20, TimeUnit.SECONDS);
       if (index >= 0) {
@@ -107,7 +107,7 @@ class RoundOutcomesTest {
     }
   }
 
-  private static void fail(Round round) {
+  private static void fail(Proposal round) {
     round.failed("its leader is gone");
   }
 }

@@ -3,7 +3,7 @@ package io.ottla.server.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.access.right.Rights;
+import io.ottla.security.authorization.Permissions;
 import io.ottla.server.config.Settings.LogLevel;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -129,18 +129,18 @@ class ConfigurationTest {
             "  web: [\"produce:orders\", \"describe:*\"]",
             "  all: admin");
 
-    Map<String, Rights> ofFile =
+    Map<String, Permissions> ofFile =
         read(Map.of(), "--config", file.toString()).get(Settings.OIDC_RIGHTS);
 
     assertThat(ofFile)
         .isEqualTo(
             Map.of(
-                "ops", Rights.parse("operator"),
-                "web", Rights.parse("produce:orders describe:*"),
-                "all", Rights.parse("admin")));
+                "ops", Permissions.parse("operator"),
+                "web", Permissions.parse("produce:orders describe:*"),
+                "all", Permissions.parse("admin")));
     assertThat(
             Configuration.of("--oidc-rights", "CN=a,O=b=produce:orders").get(Settings.OIDC_RIGHTS))
-        .isEqualTo(Map.of("CN=a,O=b", Rights.parse("produce:orders")));
+        .isEqualTo(Map.of("CN=a,O=b", Permissions.parse("produce:orders")));
     assertRefused("--oidc-rights", "web=boss")
         .hasMessageContaining("a role, or grants such as produce:orders");
   }

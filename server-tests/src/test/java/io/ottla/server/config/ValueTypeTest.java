@@ -3,7 +3,7 @@ package io.ottla.server.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.broker.port.Advertised;
+import io.ottla.cluster.listener.AdvertisedAddress;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalInt;
@@ -81,10 +81,10 @@ class ValueTypeTest {
 
     assertThat(read(type, "kafka.example.org, localhost:19092,::1,[::1]:9092"))
         .containsExactly(
-            new Advertised("kafka.example.org", OptionalInt.empty()),
-            new Advertised("localhost", OptionalInt.of(19_092)),
-            new Advertised("::1", OptionalInt.empty()),
-            new Advertised("::1", OptionalInt.of(9092)));
+            new AdvertisedAddress("kafka.example.org", OptionalInt.empty()),
+            new AdvertisedAddress("localhost", OptionalInt.of(19_092)),
+            new AdvertisedAddress("::1", OptionalInt.empty()),
+            new AdvertisedAddress("::1", OptionalInt.of(9092)));
     assertThat(type.write(read(type, "a:1,[::1]:2,::1"))).containsExactly("a:1", "[::1]:2", "::1");
     for (String text : List.of("", "a:", ":1", "a:0", "a:65536", "a:x", "PLAINTEXT://a:9092")) {
       assertThatThrownBy(() -> read(type, text), text).isInstanceOf(IllegalArgumentException.class);

@@ -1,7 +1,7 @@
 package io.ottla.http.json;
 
-import io.ottla.broker.answer.Refusal;
-import io.ottla.broker.answer.RefusalCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ErrorCode;
 
 /**
  * Signals that a request cannot be read. The refusal names the field and the reason. Carries no
@@ -10,17 +10,17 @@ import io.ottla.broker.answer.RefusalCode;
 public final class InvalidJsonException extends Exception {
   private static final long serialVersionUID = 1L;
 
-  private final transient Refusal refusal;
+  private final transient ServiceError refusal;
 
   /** Creates an exception with this refusal. */
-  public InvalidJsonException(Refusal refusal) {
+  public InvalidJsonException(ServiceError refusal) {
     super(refusal.detail(), null, false, false);
     this.refusal = refusal;
   }
 
   /** Returns the exception for a bad field. */
   public static InvalidJsonException field(String field, String detail) {
-    return new InvalidJsonException(Refusal.invalid(field, detail));
+    return new InvalidJsonException(ServiceError.invalid(field, detail));
   }
 
   /** Returns the exception for a field that is given a second time. */
@@ -30,11 +30,11 @@ public final class InvalidJsonException extends Exception {
 
   /** Returns the exception for a body that is not JSON, or not the JSON that is expected. */
   public static InvalidJsonException body(String detail) {
-    return new InvalidJsonException(Refusal.of(RefusalCode.INVALID_REQUEST, detail));
+    return new InvalidJsonException(ServiceError.of(ErrorCode.INVALID_REQUEST, detail));
   }
 
   /** The refusal, which says what is wrong. */
-  public Refusal refusal() {
+  public ServiceError refusal() {
     return refusal;
   }
 }

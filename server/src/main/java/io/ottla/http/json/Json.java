@@ -1,7 +1,7 @@
 package io.ottla.http.json;
 
-import io.ottla.broker.answer.Refusal;
-import io.ottla.broker.answer.RefusalCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.http.json.JsonScan.Finding;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
@@ -55,8 +55,8 @@ public final class Json {
   }
 
   public static JsonParser parser(JsonFactory factory, byte[] bytes, int from, int to) {
-    return MendedNames.mayBeNeeded(bytes, from, to)
-        ? factory.createParser(ObjectReadContext.empty(), new MendedNames(bytes, from, to))
+    return SanitizedNames.mayBeNeeded(bytes, from, to)
+        ? factory.createParser(ObjectReadContext.empty(), new SanitizedNames(bytes, from, to))
         : factory.createParser(ObjectReadContext.empty(), bytes, from, to - from);
   }
 
@@ -140,7 +140,7 @@ public final class Json {
   }
 
   /** Returns the refusal of a body that cannot be parsed. */
-  public static Refusal refusal(RuntimeException failure) {
+  public static ServiceError refusal(RuntimeException failure) {
     return refusal("body", failure);
   }
 
@@ -149,11 +149,11 @@ public final class Json {
    *
    * @param what the name of the text in the message
    */
-  public static Refusal refusal(String what, RuntimeException failure) {
+  public static ServiceError refusal(String what, RuntimeException failure) {
     if (failure instanceof StreamConstraintsException constraint
         && constraint.getOriginalMessage().contains("nesting depth")) {
-      return Refusal.of(
-          RefusalCode.INVALID_REQUEST,
+      return ServiceError.of(
+          ErrorCode.INVALID_REQUEST,
           "The " + what + " is nested deeper than " + MAX_DEPTH + " levels.");
     }
     long offset =
@@ -161,7 +161,7 @@ public final class Json {
             ? known.getLocation().getByteOffset()
             : -1;
     String where = offset < 0 ? "" : " at byte " + offset;
-    return Refusal.of(
-        RefusalCode.INVALID_REQUEST, "The " + what + " is not valid JSON" + where + ".");
+    return ServiceError.of(
+        ErrorCode.INVALID_REQUEST, "The " + what + " is not valid JSON" + where + ".");
   }
 }

@@ -1,6 +1,6 @@
 package io.ottla.http.json;
 
-import io.ottla.broker.answer.Refusal;
+import io.ottla.platform.result.ServiceError;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -97,7 +97,7 @@ public final class JsonTree {
     while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       String name = parser.currentName();
       if (members.containsKey(name)) {
-        throw InvalidJsonException.twice(list + "[" + index + "]." + Refusal.repeated(name));
+        throw InvalidJsonException.twice(list + "[" + index + "]." + ServiceError.repeated(name));
       }
       parser.nextToken();
       members.put(name, scalar());

@@ -1,6 +1,6 @@
 package io.ottla.http.json;
 
-import io.ottla.broker.answer.Refusal;
+import io.ottla.platform.result.ServiceError;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -83,7 +83,7 @@ public final class KeyPointer {
       throw InvalidJsonException.field(
           "key",
           "There is nothing at "
-              + Refusal.repeated(text)
+              + ServiceError.repeated(text)
               + " in this value; with key_missing=null it has no key then.");
     }
     byte first = bytes[at];
@@ -105,7 +105,7 @@ public final class KeyPointer {
     throw InvalidJsonException.field(
         "key",
         "What stands at "
-            + Refusal.repeated(text)
+            + ServiceError.repeated(text)
             + " in this value is neither a string nor a number; with key_missing=null it has"
             + " no key then.");
   }

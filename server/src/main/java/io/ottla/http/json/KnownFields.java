@@ -1,6 +1,6 @@
 package io.ottla.http.json;
 
-import io.ottla.broker.answer.Refusal;
+import io.ottla.platform.result.ServiceError;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -61,7 +61,7 @@ public final class KnownFields {
    *     name
    */
   public InvalidJsonException unknown(String path, String name) {
-    String shown = path + Refusal.repeated(name);
+    String shown = path + ServiceError.repeated(name);
     String needs = elsewhere.get(name);
     if (needs != null) {
       return InvalidJsonException.field(shown, "\"" + shown + "\" " + needs + ".");

@@ -1,6 +1,6 @@
 package io.ottla.http.json;
 
-import io.ottla.broker.search.ValueTest;
+import io.ottla.service.search.ValueTest;
 import io.ottla.http.json.JsonScan.Finding;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

@@ -1,9 +1,9 @@
 package io.ottla.http.problem;
 
-import io.ottla.broker.answer.Appended;
-import io.ottla.broker.answer.Fact;
-import io.ottla.broker.answer.Refusal;
-import io.ottla.broker.answer.RefusalCode;
+import io.ottla.platform.result.Appended;
+import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.http.json.JsonBuffer;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -50,7 +50,7 @@ public record Problem(
   }
 
   /** Returns the problem for the refusal of a use case. */
-  public static Problem of(Refusal refusal) {
+  public static Problem of(ServiceError refusal) {
     Map<String, Object> members = new LinkedHashMap<>();
     refusal.facts().forEach(fact -> add(members, fact));
     return new Problem(
@@ -63,23 +63,23 @@ public record Problem(
   }
 
   /** Returns the name of a refusal's code in the contract. */
-  public static String nameOf(RefusalCode code) {
+  public static String nameOf(ErrorCode code) {
     return code.name().toLowerCase(Locale.ROOT);
   }
 
   /** Adds the fact as a member. A new fact does not compile until it has a name. */
-  private static void add(Map<String, Object> members, Fact fact) {
+  private static void add(Map<String, Object> members, ErrorDetail fact) {
     switch (fact) {
-      case Fact.OfOtherNode other -> members.put(OTHER_NODE, other);
-      case Fact.Field(String name) -> members.put("field", name);
-      case Fact.Index(int index) -> members.put("index", index);
-      case Fact.Id(String id) -> members.put("id", id);
-      case Fact.Candidates(List<String> clusters) -> members.put("candidates", clusters);
-      case Fact.Partition(int partition) -> members.put("partition", partition);
-      case Fact.Protocol(String protocol) -> members.put("protocol", protocol);
-      case Fact.StartOffset(long offset) -> members.put("start_offset", offset);
-      case Fact.EndOffset(long offset) -> members.put("end_offset", offset);
-      case Fact.RetryAfter(int seconds) -> members.put(RETRY_AFTER, seconds);
+      case ErrorDetail.OfOtherNode other -> members.put(OTHER_NODE, other);
+      case ErrorDetail.Field(String name) -> members.put("field", name);
+      case ErrorDetail.Index(int index) -> members.put("index", index);
+      case ErrorDetail.Id(String id) -> members.put("id", id);
+      case ErrorDetail.Candidates(List<String> clusters) -> members.put("candidates", clusters);
+      case ErrorDetail.Partition(int partition) -> members.put("partition", partition);
+      case ErrorDetail.Protocol(String protocol) -> members.put("protocol", protocol);
+      case ErrorDetail.StartOffset(long offset) -> members.put("start_offset", offset);
+      case ErrorDetail.EndOffset(long offset) -> members.put("end_offset", offset);
+      case ErrorDetail.RetryAfter(int seconds) -> members.put(RETRY_AFTER, seconds);
     }
   }
 
@@ -139,8 +139,8 @@ public record Problem(
   }
 
   /** Returns the node that must answer in place of this problem. */
-  public Optional<Fact.OfOtherNode> otherNode() {
-    return Optional.ofNullable((Fact.OfOtherNode) attributes.get(OTHER_NODE));
+  public Optional<ErrorDetail.OfOtherNode> otherNode() {
+    return Optional.ofNullable((ErrorDetail.OfOtherNode) attributes.get(OTHER_NODE));
   }
 
   private String title() {
@@ -178,7 +178,7 @@ public record Problem(
   }
 
   /** Returns the status of a refusal. A new code does not compile until it has a status. */
-  static int statusOf(RefusalCode code) {
+  static int statusOf(ErrorCode code) {
     return switch (code) {
       case INVALID_REQUEST, CLUSTER_REQUIRED -> 400;
       case INTERNAL_TOPIC, FORBIDDEN -> 403;

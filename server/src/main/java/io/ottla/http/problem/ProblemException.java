@@ -1,6 +1,6 @@
 package io.ottla.http.problem;
 
-import io.ottla.broker.answer.Appended;
+import io.ottla.platform.result.Appended;
 import java.util.Map;
 
 /** Signals that a request is answered with a problem. Carries no stack trace. */

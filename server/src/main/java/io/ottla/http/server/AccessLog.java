@@ -2,9 +2,9 @@ package io.ottla.http.server;
 
 import io.helidon.http.HeaderName;
 import io.helidon.http.HeaderNames;
-import io.ottla.http.head.RequestHead;
-import io.ottla.http.head.RequestHeaders;
-import io.ottla.http.reply.SlowClients.WatchedClient;
+import io.ottla.http.wire.head.RequestHead;
+import io.ottla.http.wire.head.RequestHeaders;
+import io.ottla.http.wire.response.SlowClients.WatchedClient;
 import java.net.InetSocketAddress;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;

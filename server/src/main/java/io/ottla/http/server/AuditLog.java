@@ -2,16 +2,16 @@ package io.ottla.http.server;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ottla.access.caller.Principal;
-import io.ottla.access.right.Action;
-import io.ottla.http.caller.AuditEntries;
-import io.ottla.http.caller.AuditEntry;
-import io.ottla.http.caller.AuditEntry.AuditKind;
-import io.ottla.http.head.RequestHead;
-import io.ottla.http.reply.SlowClients.WatchedClient;
-import io.ottla.http.request.Request;
-import io.ottla.http.request.Route;
-import io.ottla.http.request.Route.Permission;
+import io.ottla.security.authentication.Principal;
+import io.ottla.security.authorization.Action;
+import io.ottla.http.handler.audit.AuditEntries;
+import io.ottla.http.handler.audit.AuditEntry;
+import io.ottla.http.handler.audit.AuditEntry.AuditKind;
+import io.ottla.http.wire.head.RequestHead;
+import io.ottla.http.wire.response.SlowClients.WatchedClient;
+import io.ottla.http.routing.Request;
+import io.ottla.http.routing.Route;
+import io.ottla.http.routing.Route.Permission;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Set;

@@ -4,44 +4,44 @@ import io.helidon.common.buffers.DataReader;
 import io.helidon.http.HeaderNames;
 import io.helidon.http.Headers;
 import io.helidon.webserver.CloseConnectionException;
-import io.ottla.access.caller.Principal;
-import io.ottla.access.right.Action;
-import io.ottla.broker.answer.Fact;
-import io.ottla.broker.coordinate.ConsumerRegistration;
-import io.ottla.broker.memory.MemoryClaim;
-import io.ottla.broker.memory.MemoryShare;
-import io.ottla.http.admission.Admission;
-import io.ottla.http.admission.CrossOrigin;
-import io.ottla.http.body.ArrivingBody;
-import io.ottla.http.body.BodyReader;
-import io.ottla.http.body.CountedInput;
-import io.ottla.http.body.FramedBody;
-import io.ottla.http.caller.AuditEntries;
-import io.ottla.http.head.HostCheck;
-import io.ottla.http.head.Media;
-import io.ottla.http.head.PercentEncoding;
-import io.ottla.http.head.RequestHead;
-import io.ottla.http.head.RequestHeaders;
+import io.ottla.security.authentication.Principal;
+import io.ottla.security.authorization.Action;
+import io.ottla.platform.result.ErrorDetail;
+import io.ottla.service.coordinator.ConsumerRegistration;
+import io.ottla.platform.memory.MemoryReservation;
+import io.ottla.platform.memory.MemoryPool;
+import io.ottla.http.security.AuthenticationFilter;
+import io.ottla.http.security.CrossOrigin;
+import io.ottla.http.wire.body.StreamingRequestBody;
+import io.ottla.http.wire.body.BodyReader;
+import io.ottla.http.wire.body.CountedInput;
+import io.ottla.http.wire.body.FramedBody;
+import io.ottla.http.handler.audit.AuditEntries;
+import io.ottla.http.wire.head.HostCheck;
+import io.ottla.http.wire.head.Media;
+import io.ottla.http.wire.head.PercentEncoding;
+import io.ottla.http.wire.head.RequestHead;
+import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.metrics.ServerCounts;
+import io.ottla.http.handler.metrics.ServerCounts;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
-import io.ottla.http.relay.Passage;
-import io.ottla.http.reply.ClientWatch;
-import io.ottla.http.reply.Gzip;
-import io.ottla.http.reply.Reply;
-import io.ottla.http.reply.ReplyHead;
-import io.ottla.http.reply.ReplyWriter;
-import io.ottla.http.reply.SlowClients;
-import io.ottla.http.reply.SlowClients.WatchedClient;
-import io.ottla.http.reply.StreamBody;
-import io.ottla.http.request.ArrivingHandler;
-import io.ottla.http.request.Request;
-import io.ottla.http.request.Request.RequestMemory;
-import io.ottla.http.request.RequestHandler;
-import io.ottla.http.request.Route;
-import io.ottla.http.request.Route.Handling;
-import io.ottla.http.request.Route.Permission;
+import io.ottla.http.proxy.ForwardingTarget;
+import io.ottla.http.wire.response.DisconnectDetector;
+import io.ottla.http.wire.response.Gzip;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.http.wire.response.ReplyHead;
+import io.ottla.http.wire.response.ReplyWriter;
+import io.ottla.http.wire.response.SlowClients;
+import io.ottla.http.wire.response.SlowClients.WatchedClient;
+import io.ottla.http.wire.response.StreamBody;
+import io.ottla.http.routing.StreamingRequestHandler;
+import io.ottla.http.routing.Request;
+import io.ottla.http.routing.Request.RequestMemory;
+import io.ottla.http.routing.RequestHandler;
+import io.ottla.http.routing.Route;
+import io.ottla.http.routing.Route.Handling;
+import io.ottla.http.routing.Route.Permission;
 import io.ottla.http.server.NodeRole.Answerer;
 import io.ottla.http.server.RouteTable.Match;
 import java.nio.ByteBuffer;
@@ -70,12 +70,12 @@ final class Dispatcher {
   private static final Permission ADMINISTRATORS = new Permission.All(Action.ADMINISTER);
 
   private final HostCheck hosts;
-  private final Admission admission;
+  private final AuthenticationFilter admission;
   private final SlowClients slowClients;
-  private final MemoryShare requests;
+  private final MemoryPool requests;
   private final int mostBodyBytes;
   private final OpenStreams streams;
-  private final ArrivingBody.BodyContext context;
+  private final StreamingRequestBody.BodyContext context;
   private final AtomicInteger inFlight = new AtomicInteger();
   private final ServerCounts counts = new ServerCounts();
   private final AuditLog audit = new AuditLog();
@@ -99,9 +99,9 @@ final class Dispatcher {
    */
   Dispatcher(
       HostCheck hosts,
-      Admission admission,
+      AuthenticationFilter admission,
       SlowClients slowClients,
-      MemoryShare requests,
+      MemoryPool requests,
       int mostBodyBytes,
       OpenStreams streams) {
     this.hosts = hosts;
@@ -112,7 +112,7 @@ final class Dispatcher {
     this.streams = streams;
     this.role = new NodeRole(hosts);
     this.context =
-        new ArrivingBody.BodyContext(requests, slowClients.limits().silence(), () -> stopping);
+        new StreamingRequestBody.BodyContext(requests, slowClients.limits().silence(), () -> stopping);
   }
 
   /**
@@ -159,7 +159,7 @@ final class Dispatcher {
   }
 
   /** The memory for requests. */
-  MemoryShare requests() {
+  MemoryPool requests() {
     return requests;
   }
 
@@ -175,12 +175,12 @@ final class Dispatcher {
    *     for it
    * @return whether the connection may have another request
    */
-  boolean handle(RequestHead request, WatchedClient client, ClientWatch watch) {
+  boolean handle(RequestHead request, WatchedClient client, DisconnectDetector watch) {
     inFlight.incrementAndGet();
     var memory =
-        new RequestMemory(new MemoryClaim(requests), new MemoryClaim(slowClients.answers()));
+        new RequestMemory(new MemoryReservation(requests), new MemoryReservation(slowClients.answers()));
     try (memory;
-        ArrivingBody body = open(request, client);
+        StreamingRequestBody body = open(request, client);
         BodyReader whole = new BodyReader(requests)) {
       Exchange arriving = new Exchange(body, whole, watch);
       Answerer answerer = role.answererOf(request, routes);
@@ -194,7 +194,7 @@ final class Dispatcher {
             answerer == Answerer.THIS_LEADER
                 ? answerAsLeader(request, client, arriving, memory)
                 : answerAsNode(request, client, arriving, memory);
-        Passage passage =
+        ForwardingTarget passage =
             reply.problem().flatMap(Problem::otherNode).map(arriving::passage).orElse(null);
         if (passage != null) {
           return role.passLate(request, body, passage, client, watch, stopping);
@@ -247,7 +247,7 @@ final class Dispatcher {
       RequestHead request, WatchedClient client, Exchange arriving, RequestMemory memory) {
     Optional<String> consumer =
         CountedInput.isPassed(client.connection())
-            ? request.headers().first(Passage.CONSUMER)
+            ? request.headers().first(ForwardingTarget.CONSUMER)
             : Optional.empty();
     return consumer.isEmpty()
         ? answer(request, client, arriving, memory)
@@ -256,7 +256,7 @@ final class Dispatcher {
   }
 
   private void stream(
-      Reply.Streamed reply, RequestHead request, ReplyWriter writer, MemoryClaim memory) {
+      Reply.Streamed reply, RequestHead request, ReplyWriter writer, MemoryReservation memory) {
     StreamBody body = reply.body();
     streams.add(body);
     counts.streams(1);
@@ -276,7 +276,7 @@ final class Dispatcher {
     inFlight.incrementAndGet();
     try {
       checkArrived(client);
-      Reply.Whole reply = RequestRefusals.problem(problem, client.produces(), false);
+      Reply.Whole reply = RequestErrors.problem(problem, client.produces(), false);
       counts.answered(null, reply);
       new ReplyWriter(slowClients, client).send(reply, false, ReplyHead.Persistence.CLOSES);
     } finally {
@@ -300,9 +300,9 @@ final class Dispatcher {
     return request.isHttp10() ? ReplyHead.Persistence.STAYS_AS_ASKED : ReplyHead.Persistence.STAYS;
   }
 
-  private ArrivingBody open(RequestHead request, WatchedClient client) {
+  private StreamingRequestBody open(RequestHead request, WatchedClient client) {
     boolean waitsToBeAsked = request.headers().expectsContinue() && !request.isHttp10();
-    return new ArrivingBody(
+    return new StreamingRequestBody(
         new FramedBody(
             client.connection().dataReader(),
             client.connection().dataWriter(),
@@ -328,12 +328,12 @@ final class Dispatcher {
 
   /** A request that is being answered. Used by its own thread. */
   private static final class Exchange {
-    private final ArrivingBody body;
+    private final StreamingRequestBody body;
 
     /** The reader for a body that is read whole. */
     private final BodyReader whole;
 
-    private final ClientWatch watch;
+    private final DisconnectDetector watch;
 
     /** The route of the request; null until one is found. */
     private @Nullable Route route;
@@ -344,15 +344,15 @@ final class Dispatcher {
     /** The request as its handler sees it; null until it has arrived. */
     private @Nullable Request read;
 
-    private Exchange(ArrivingBody body, BodyReader whole, ClientWatch watch) {
+    private Exchange(StreamingRequestBody body, BodyReader whole, DisconnectDetector watch) {
       this.body = body;
       this.whole = whole;
       this.watch = watch;
     }
 
     /** Returns the way of a request whose body has been read. */
-    private Passage passage(Fact.OfOtherNode other) {
-      return new Passage(
+    private ForwardingTarget passage(ErrorDetail.OfOtherNode other) {
+      return new ForwardingTarget(
           other.node(),
           Optional.of(ByteBuffer.wrap(whole.bytes(), 0, whole.lengthBytes())),
           other.consumer());
@@ -370,16 +370,16 @@ final class Dispatcher {
               ? hosts.foreignOrigin(request.host(), headers)
               : hosts.check(request.host(), headers);
     } catch (ProblemException e) {
-      return RequestRefusals.problem(e.problem(), client.produces(), false);
+      return RequestErrors.problem(e.problem(), client.produces(), false);
     }
-    Reply reply = RequestRefusals.forScripts(route(request, client, arriving, memory), headers);
+    Reply reply = RequestErrors.forScripts(route(request, client, arriving, memory), headers);
     return foreign.isEmpty() ? reply : reply.with(CrossOrigin.headers(foreign.get(), headers));
   }
 
   private Reply route(
       RequestHead request, WatchedClient client, Exchange arriving, RequestMemory memory) {
     RequestHeaders headers = request.headers();
-    ArrivingBody body = arriving.body;
+    StreamingRequestBody body = arriving.body;
     BodyReader whole = arriving.whole;
     boolean produces = client.produces();
     boolean begun = false;
@@ -391,9 +391,9 @@ final class Dispatcher {
         return Reply.allow(allow);
       }
       if (stopping || (served == null && match instanceof Match.Nothing)) {
-        throw RequestRefusals.notServing(headers, stopping);
+        throw RequestErrors.notServing(headers, stopping);
       }
-      Match.Found found = RequestRefusals.found(match, request);
+      Match.Found found = RequestErrors.found(match, request);
       arriving.route = found.route();
       if (!found.route().isSafe()) {
         hosts.checkMayChange(headers);
@@ -421,24 +421,24 @@ final class Dispatcher {
       begun = true;
       return handle(handling, read, body);
     } catch (ProblemException e) {
-      return RequestRefusals.problem(e.problem(), produces, begun);
+      return RequestErrors.problem(e.problem(), produces, begun);
     } catch (InvalidJsonException e) {
-      return RequestRefusals.problem(Problem.of(e.refusal()), produces, begun);
+      return RequestErrors.problem(Problem.of(e.refusal()), produces, begun);
     } catch (InterruptedException e) {
-      return RequestRefusals.problem(Problem.STOPPING, produces, begun);
+      return RequestErrors.problem(Problem.STOPPING, produces, begun);
     } catch (CloseConnectionException | DataReader.InsufficientDataAvailableException e) {
       throw e;
     } catch (RuntimeException | Error e) {
-      LOG.error("request failed: path={}", RequestRefusals.printable(request.target().path()), e);
-      return RequestRefusals.problem(FAILED, produces, begun);
+      LOG.error("request failed: path={}", RequestErrors.printable(request.target().path()), e);
+      return RequestErrors.problem(FAILED, produces, begun);
     }
   }
 
-  private static Reply handle(Handling handling, Request request, ArrivingBody body)
+  private static Reply handle(Handling handling, Request request, StreamingRequestBody body)
       throws ProblemException, InvalidJsonException, InterruptedException {
     return switch (handling) {
       case Handling.OfWhole(RequestHandler handler, int _) -> handler.handle(request);
-      case Handling.OfArriving(ArrivingHandler handler) -> handler.handle(request, body);
+      case Handling.OfArriving(StreamingRequestHandler handler) -> handler.handle(request, body);
     };
   }
 
@@ -452,12 +452,12 @@ final class Dispatcher {
     Principal caller = admission.admit(headers, client);
     arriving.caller = caller;
     if (!needed.isIn(caller.rights())) {
-      throw Admission.forbidden(caller, needed);
+      throw AuthenticationFilter.forbidden(caller, needed);
     }
   }
 
   /** Returns the handling for the type of the body, and prepares the body for decoding. */
-  private static Handling handling(Route route, Headers headers, ArrivingBody body)
+  private static Handling handling(Route route, Headers headers, StreamingRequestBody body)
       throws ProblemException {
     Map<Media, Handling> handlings = route.handlings();
     if (!body.exists() && handlings.size() == 1) {
@@ -465,7 +465,7 @@ final class Dispatcher {
     }
     Media media = Media.of(headers.first(HeaderNames.CONTENT_TYPE).orElse(""), handlings.keySet());
     if (body.exists()) {
-      body.decode(ArrivingBody.codingOf(headers));
+      body.decode(StreamingRequestBody.codingOf(headers));
     }
     return handlings.get(media);
   }

@@ -3,16 +3,16 @@ package io.ottla.http.server;
 import io.helidon.common.buffers.DataReader;
 import io.helidon.common.concurrency.limits.Limit;
 import io.helidon.webserver.spi.ServerConnection;
-import io.ottla.http.admission.AddressShares;
-import io.ottla.http.body.CountedInput;
-import io.ottla.http.head.HeadReader;
-import io.ottla.http.head.PercentEncoding;
-import io.ottla.http.head.RequestHead;
+import io.ottla.http.security.AddressQuotas;
+import io.ottla.http.wire.body.CountedInput;
+import io.ottla.http.wire.head.HeadReader;
+import io.ottla.http.wire.head.PercentEncoding;
+import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
-import io.ottla.http.reply.ClientWatch;
-import io.ottla.http.reply.SlowClients;
-import io.ottla.http.reply.SlowClients.WatchedClient;
+import io.ottla.http.wire.response.DisconnectDetector;
+import io.ottla.http.wire.response.SlowClients;
+import io.ottla.http.wire.response.SlowClients.WatchedClient;
 import java.io.UncheckedIOException;
 import java.net.SocketAddress;
 import java.time.Duration;
@@ -36,7 +36,7 @@ final class HttpConnection implements ServerConnection {
   private final CountedInput context;
   private final Dispatcher dispatcher;
   private final SlowClients slowClients;
-  private final AddressShares addresses;
+  private final AddressQuotas addresses;
   private final AtomicReference<ConnectionState> state =
       new AtomicReference<>(ConnectionState.IDLE);
 
@@ -44,7 +44,7 @@ final class HttpConnection implements ServerConnection {
    * The watch on the last request's client, which may still read from the connection. Used by the
    * connection's own thread only.
    */
-  private @Nullable ClientWatch watch;
+  private @Nullable DisconnectDetector watch;
 
   private volatile @Nullable Thread thread;
   private volatile long idleSinceNanos = System.nanoTime();
@@ -62,7 +62,7 @@ final class HttpConnection implements ServerConnection {
       CountedInput context,
       Dispatcher dispatcher,
       SlowClients slowClients,
-      AddressShares addresses) {
+      AddressQuotas addresses) {
     this.context = context;
     this.dispatcher = dispatcher;
     this.slowClients = slowClients;
@@ -126,7 +126,7 @@ final class HttpConnection implements ServerConnection {
     try {
       head = heads.read(line);
       context.headArrived();
-      watch = new ClientWatch(client);
+      watch = new DisconnectDetector(client);
       return dispatcher.handle(head, client, watch);
     } catch (CountedInput.NoMemoryException e) {
       return refuse(ProblemException.overloaded().problem(), client);

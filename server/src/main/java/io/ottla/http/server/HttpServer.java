@@ -7,26 +7,26 @@ import io.helidon.webserver.WebServer;
 import io.helidon.webserver.WebServerConfig;
 import io.helidon.webserver.spi.ServerConnection;
 import io.helidon.webserver.spi.ServerConnectionSelector;
-import io.ottla.access.caller.Entrance;
-import io.ottla.access.certificate.TlsIdentity;
-import io.ottla.access.token.Tokens;
-import io.ottla.broker.UseCases;
-import io.ottla.broker.memory.MemoryBudget;
-import io.ottla.broker.memory.MemoryShare;
-import io.ottla.broker.node.Nodes;
-import io.ottla.http.admission.AddressLimit;
-import io.ottla.http.admission.AddressShares;
-import io.ottla.http.admission.Admission;
-import io.ottla.http.body.BodyReader;
-import io.ottla.http.body.CountedInput;
-import io.ottla.http.caller.AuditEntry;
-import io.ottla.http.head.HostCheck;
-import io.ottla.http.head.Sites;
-import io.ottla.http.metrics.KafkaNumbers;
-import io.ottla.http.relay.PassedConnection;
-import io.ottla.http.relay.Relay;
-import io.ottla.http.reply.SlowClients;
-import io.ottla.http.tls.Handshakes;
+import io.ottla.security.authentication.AuthenticatorChain;
+import io.ottla.security.tls.TlsIdentity;
+import io.ottla.security.token.Tokens;
+import io.ottla.service.Services;
+import io.ottla.platform.memory.MemoryBudget;
+import io.ottla.platform.memory.MemoryPool;
+import io.ottla.cluster.membership.Nodes;
+import io.ottla.http.security.AddressLimit;
+import io.ottla.http.security.AddressQuotas;
+import io.ottla.http.security.AuthenticationFilter;
+import io.ottla.http.wire.body.BodyReader;
+import io.ottla.http.wire.body.CountedInput;
+import io.ottla.http.handler.audit.AuditEntry;
+import io.ottla.http.wire.head.HostCheck;
+import io.ottla.http.wire.head.AllowedOrigins;
+import io.ottla.http.handler.metrics.KafkaStats;
+import io.ottla.http.proxy.ForwardedConnection;
+import io.ottla.http.proxy.RequestForwarder;
+import io.ottla.http.wire.response.SlowClients;
+import io.ottla.http.security.tls.Handshakes;
 import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;
@@ -66,12 +66,12 @@ public final class HttpServer {
 
   private final Listener listener;
   private final Dispatcher dispatcher;
-  private final Admission admission;
+  private final AuthenticationFilter admission;
   private final Optional<Handshakes> handshakes;
   private final Security security;
   private final SlowClients slowClients;
-  private final AddressShares ofOthers = connections(AddressLimit.NONE);
-  private volatile @Nullable Relay relay;
+  private final AddressQuotas ofOthers = connections(AddressLimit.NONE);
+  private volatile @Nullable RequestForwarder relay;
 
   /**
    * The settings of a server.
@@ -137,10 +137,10 @@ public final class HttpServer {
    * @param sites the names of the server, and the web pages that may use it
    */
   public record Security(
-      Entrance entrance, Optional<Tokens> tokens, Optional<TlsIdentity> tls, Sites sites) {
+      AuthenticatorChain entrance, Optional<Tokens> tokens, Optional<TlsIdentity> tls, AllowedOrigins sites) {
     /** Returns no protection but against web pages of other sites. */
     public static Security none(String host) {
-      return new Security(Entrance.OPEN, Optional.empty(), Optional.empty(), Sites.of(host));
+      return new Security(AuthenticatorChain.OPEN, Optional.empty(), Optional.empty(), AllowedOrigins.of(host));
     }
 
     /**
@@ -198,7 +198,7 @@ public final class HttpServer {
   private HttpServer(
       Listener listener,
       Dispatcher dispatcher,
-      Admission admission,
+      AuthenticationFilter admission,
       Optional<Handshakes> handshakes,
       Security security,
       SlowClients slowClients) {
@@ -231,7 +231,7 @@ public final class HttpServer {
   }
 
   /** Answers requests with these use cases from now on. */
-  public void serve(UseCases useCases) {
+  public void serve(Services useCases) {
     dispatcher.role().watch(useCases::servedClusters);
     useCases.nodes().ifPresent(this::serveWith);
     dispatcher.serve(
@@ -255,11 +255,11 @@ public final class HttpServer {
 
   /** Shares the work with the other nodes: the one that leads answers all requests. */
   void serveWith(Nodes nodes) {
-    Relay made = Relay.start(nodes, slowClients, dispatcher.counts().passed());
+    RequestForwarder made = RequestForwarder.start(nodes, slowClients, dispatcher.counts().passed());
     relay = made;
     dispatcher.role().passOnBy(made);
 
-    nodes.serve(Relay.SERVICE, this::servePassed);
+    nodes.serve(RequestForwarder.SERVICE, this::servePassed);
   }
 
   /**
@@ -268,7 +268,7 @@ public final class HttpServer {
    */
   private void servePassed(Socket socket) throws IOException {
     CountedInput input =
-        new CountedInput(PassedConnection.accept(socket), dispatcher.requests(), true);
+        new CountedInput(ForwardedConnection.accept(socket), dispatcher.requests(), true);
     try {
       new HttpConnection(input, dispatcher, slowClients, ofOthers).run();
     } catch (CloseConnectionException e) {
@@ -291,10 +291,10 @@ public final class HttpServer {
   }
 
   private static HttpServer start(Config config, SlowClients slowClients) {
-    MemoryShare requests = new MemoryShare(config.memory().requestBytes());
-    Admission admission = Admission.start(config.security().entrance());
+    MemoryPool requests = new MemoryPool(config.memory().requestBytes());
+    AuthenticationFilter admission = AuthenticationFilter.start(config.security().entrance());
     ClientLimits limits = config.limits();
-    AddressShares addresses = connections(limits.addressConnections());
+    AddressQuotas addresses = connections(limits.addressConnections());
     Optional<Handshakes> handshakes =
         config.security().tls().map(_ -> Handshakes.start(addresses, limits.request()));
     Dispatcher dispatcher =
@@ -333,8 +333,8 @@ public final class HttpServer {
     }
   }
 
-  private static AddressShares connections(AddressLimit limit) {
-    return new AddressShares("too_many_connections", "connections", limit);
+  private static AddressQuotas connections(AddressLimit limit) {
+    return new AddressQuotas("too_many_connections", "connections", limit);
   }
 
   private static WebServer build(Config config, int port, HttpSelector connections) {
@@ -375,12 +375,12 @@ public final class HttpServer {
   }
 
   /** The memory that requests may hold, together with those of other protocols. */
-  public MemoryShare requests() {
+  public MemoryPool requests() {
     return dispatcher.requests();
   }
 
   /** Shows the counts of Kafka's clients among the metrics. */
-  public void showKafka(Supplier<KafkaNumbers> numbers) {
+  public void showKafka(Supplier<KafkaStats> numbers) {
     dispatcher.counts().showKafka(numbers);
   }
 
@@ -422,7 +422,7 @@ public final class HttpServer {
     handshakes.ifPresent(Handshakes::close);
     admission.close();
     slowClients.close();
-    Relay made = relay;
+    RequestForwarder made = relay;
     if (made != null) {
       made.close();
     }
@@ -432,8 +432,8 @@ public final class HttpServer {
   private record HttpSelector(
       Dispatcher dispatcher,
       SlowClients slowClients,
-      MemoryShare requests,
-      AddressShares addresses,
+      MemoryPool requests,
+      AddressQuotas addresses,
       Optional<Handshakes> handshakes)
       implements ServerConnectionSelector {
     @Override

@@ -1,8 +1,8 @@
 package io.ottla.http.server;
 
 import io.helidon.webserver.WebServer;
-import io.ottla.loop.Activity;
-import io.ottla.loop.Chores;
+import io.ottla.platform.concurrent.IdleTracker;
+import io.ottla.platform.concurrent.IoScheduler;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;
@@ -35,8 +35,8 @@ final class Listener implements AutoCloseable {
   private final IntFunction<WebServer> serverAtPort;
   private final Duration patience;
   private final Runnable onDeaf;
-  private final Chores watch = new Chores("listener-watch");
-  private final Activity needed = new Activity();
+  private final IoScheduler watch = new IoScheduler("listener-watch");
+  private final IdleTracker needed = new IdleTracker();
 
   /** The current web server. Only the watch replaces it. */
   private volatile WebServer server;

@@ -1,20 +1,20 @@
 package io.ottla.http.server;
 
 import io.helidon.webserver.ConnectionContext;
-import io.ottla.broker.serve.ServingCluster;
-import io.ottla.http.body.ArrivingBody;
-import io.ottla.http.body.CountedInput;
-import io.ottla.http.head.HostCheck;
-import io.ottla.http.head.RequestHead;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.http.wire.body.StreamingRequestBody;
+import io.ottla.http.wire.body.CountedInput;
+import io.ottla.http.wire.head.HostCheck;
+import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
-import io.ottla.http.relay.Passage;
-import io.ottla.http.relay.Relay;
-import io.ottla.http.reply.ClientWatch;
-import io.ottla.http.reply.CopiedAnswer;
-import io.ottla.http.reply.Reply;
-import io.ottla.http.reply.SlowClients.WatchedClient;
-import io.ottla.http.request.Route;
+import io.ottla.http.proxy.ForwardingTarget;
+import io.ottla.http.proxy.RequestForwarder;
+import io.ottla.http.wire.response.DisconnectDetector;
+import io.ottla.http.wire.response.ForwardedResponse;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.http.wire.response.SlowClients.WatchedClient;
+import io.ottla.http.routing.Route;
 import io.ottla.http.server.RouteTable.Match;
 import java.util.List;
 import java.util.function.Supplier;
@@ -33,7 +33,7 @@ final class NodeRole {
   private final HostCheck hosts;
 
   /** Passes requests to the leading node; null if there is only this node. */
-  private volatile @Nullable Relay relay;
+  private volatile @Nullable RequestForwarder relay;
 
   /** Returns the clusters, whose metadata may be led on other nodes. */
   private volatile Supplier<List<ServingCluster>> clusters = List::of;
@@ -43,7 +43,7 @@ final class NodeRole {
   }
 
   /** Passes on the requests that other nodes must answer. */
-  void passOnBy(Relay toLeadingNode) {
+  void passOnBy(RequestForwarder toLeadingNode) {
     relay = toLeadingNode;
   }
 
@@ -66,7 +66,7 @@ final class NodeRole {
 
   /** Notes that a client's connection has ended. */
   void ended(ConnectionContext connection) {
-    Relay now = relay;
+    RequestForwarder now = relay;
     if (now != null) {
       now.ended(connection);
     }
@@ -88,7 +88,7 @@ final class NodeRole {
    * @param routes the routes; null while there is nothing to serve
    */
   Answerer answererOf(RequestHead request, @Nullable RouteTable routes) {
-    Relay now = relay;
+    RequestForwarder now = relay;
     if (now == null || routes == null || isOfNode(request, routes)) {
       return Answerer.THIS_NODE;
     }
@@ -113,12 +113,12 @@ final class NodeRole {
    */
   boolean pass(
       RequestHead request,
-      ArrivingBody body,
+      StreamingRequestBody body,
       WatchedClient client,
-      ClientWatch watch,
+      DisconnectDetector watch,
       boolean isStopping)
       throws ProblemException, InterruptedException {
-    Relay now = relayFor(request, client, isStopping);
+    RequestForwarder now = relayFor(request, client, isStopping);
     return now.pass(request, body, now.toLeadingNode(), client, watch);
   }
 
@@ -128,20 +128,20 @@ final class NodeRole {
    */
   boolean passLate(
       RequestHead request,
-      ArrivingBody body,
-      Passage passage,
+      StreamingRequestBody body,
+      ForwardingTarget passage,
       WatchedClient client,
-      ClientWatch watch,
+      DisconnectDetector watch,
       boolean isStopping)
       throws ProblemException, InterruptedException {
     return relayFor(request, client, isStopping).pass(request, body, passage, client, watch);
   }
 
-  private Relay relayFor(RequestHead request, WatchedClient client, boolean isStopping)
+  private RequestForwarder relayFor(RequestHead request, WatchedClient client, boolean isStopping)
       throws ProblemException {
-    Relay now = relay;
+    RequestForwarder now = relay;
     if (now == null || isStopping || CountedInput.isPassed(client.connection())) {
-      throw new ProblemException(Relay.notLeading());
+      throw new ProblemException(RequestForwarder.notLeading());
     }
     hosts.check(request.host(), request.headers());
     return now;
@@ -149,9 +149,9 @@ final class NodeRole {
 
   /** Returns the answer to a request that was neither handled here nor answered elsewhere. */
   static Reply refusal(Problem problem, WatchedClient client) {
-    Reply refused = RequestRefusals.problem(problem, client.produces(), false);
+    Reply refused = RequestErrors.problem(problem, client.produces(), false);
     return CountedInput.isPassed(client.connection())
-        ? refused.with(CopiedAnswer.NOT_LEADING, "true")
+        ? refused.with(ForwardedResponse.NOT_LEADING, "true")
         : refused;
   }
 
@@ -160,7 +160,7 @@ final class NodeRole {
    * by now. Whatever was committed needs no proof, as it is on the disks of a majority.
    */
   Reply proven(RequestHead request, Reply reply, WatchedClient client) throws InterruptedException {
-    Relay now = relay;
+    RequestForwarder now = relay;
     boolean isCommitted = !isRead(request) && reply.status() < 400;
     if (now == null || isCommitted || reply.status() >= 500 || now.stillLeads()) {
       return reply;
@@ -168,6 +168,6 @@ final class NodeRole {
     if (reply instanceof Reply.Streamed streamed) {
       streamed.body().close();
     }
-    return RequestRefusals.problem(Relay.notLeading(), client.produces(), false);
+    return RequestErrors.problem(RequestForwarder.notLeading(), client.produces(), false);
   }
 }

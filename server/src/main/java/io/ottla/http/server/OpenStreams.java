@@ -1,11 +1,11 @@
 package io.ottla.http.server;
 
-import io.ottla.http.admission.AddressLimit;
-import io.ottla.http.admission.AddressShares;
+import io.ottla.http.security.AddressLimit;
+import io.ottla.http.security.AddressQuotas;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
-import io.ottla.http.reply.SlowClients.WatchedClient;
-import io.ottla.http.reply.StreamBody;
+import io.ottla.http.wire.response.SlowClients.WatchedClient;
+import io.ottla.http.wire.response.StreamBody;
 import java.net.SocketAddress;
 import java.util.Map;
 import java.util.Set;
@@ -21,7 +21,7 @@ final class OpenStreams {
 
   private final int most;
   private final Semaphore free;
-  private final AddressShares addresses;
+  private final AddressQuotas addresses;
 
   /** The addresses of the clients whose streams are counted. */
   private final Map<WatchedClient, SocketAddress> clients = new ConcurrentHashMap<>();
@@ -37,7 +37,7 @@ final class OpenStreams {
   OpenStreams(int most, AddressLimit ofAddress) {
     this.most = most;
     this.free = new Semaphore(most);
-    this.addresses = new AddressShares(TOO_MANY, "streams", ofAddress);
+    this.addresses = new AddressQuotas(TOO_MANY, "streams", ofAddress);
   }
 
   /**

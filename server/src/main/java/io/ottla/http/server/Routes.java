@@ -1,37 +1,37 @@
 package io.ottla.http.server;
 
-import static io.ottla.access.right.Action.DESCRIBE;
+import static io.ottla.security.authorization.Action.DESCRIBE;
 
-import io.ottla.access.token.Tokens;
-import io.ottla.broker.UseCases;
-import io.ottla.broker.administer.Readiness;
-import io.ottla.broker.node.Nodes;
-import io.ottla.http.backup.BackupRoutes;
-import io.ottla.http.caller.AuditEntries;
-import io.ottla.http.caller.CallerRoutes;
-import io.ottla.http.console.ConsoleFiles;
-import io.ottla.http.console.GetConsole;
-import io.ottla.http.metrics.GetMetrics;
-import io.ottla.http.metrics.ServerCounts;
-import io.ottla.http.page.PageRoutes;
-import io.ottla.http.queue.QueueEventRoutes;
-import io.ottla.http.queue.QueueRoutes;
-import io.ottla.http.queue.WebhookRoutes;
-import io.ottla.http.request.Route;
-import io.ottla.http.request.Route.Permission;
-import io.ottla.http.route.ClusterRoutes;
-import io.ottla.http.route.ConsumerRoutes;
-import io.ottla.http.route.EventRoutes;
-import io.ottla.http.route.GroupRoutes;
-import io.ottla.http.route.HealthRoutes;
-import io.ottla.http.route.HistoryRoutes;
-import io.ottla.http.route.NodeRoutes;
-import io.ottla.http.route.OffsetRoutes;
-import io.ottla.http.route.ProducerRoutes;
-import io.ottla.http.route.SearchRoutes;
-import io.ottla.http.route.TokenRoutes;
-import io.ottla.http.route.TopicRoutes;
-import io.ottla.http.route.TransactionRoutes;
+import io.ottla.security.token.Tokens;
+import io.ottla.service.Services;
+import io.ottla.service.admin.Readiness;
+import io.ottla.cluster.membership.Nodes;
+import io.ottla.http.handler.backup.BackupRoutes;
+import io.ottla.http.handler.audit.AuditEntries;
+import io.ottla.http.handler.audit.CallerRoutes;
+import io.ottla.http.handler.console.ConsoleFiles;
+import io.ottla.http.handler.console.GetConsole;
+import io.ottla.http.handler.metrics.GetMetrics;
+import io.ottla.http.handler.metrics.ServerCounts;
+import io.ottla.http.handler.page.PageRoutes;
+import io.ottla.http.handler.queue.QueueEventRoutes;
+import io.ottla.http.handler.queue.QueueRoutes;
+import io.ottla.http.handler.queue.WebhookRoutes;
+import io.ottla.http.routing.Route;
+import io.ottla.http.routing.Route.Permission;
+import io.ottla.http.handler.ClusterRoutes;
+import io.ottla.http.handler.ConsumerRoutes;
+import io.ottla.http.handler.EventRoutes;
+import io.ottla.http.handler.GroupRoutes;
+import io.ottla.http.handler.HealthRoutes;
+import io.ottla.http.handler.HistoryRoutes;
+import io.ottla.http.handler.NodeRoutes;
+import io.ottla.http.handler.OffsetRoutes;
+import io.ottla.http.handler.ProducerRoutes;
+import io.ottla.http.handler.SearchRoutes;
+import io.ottla.http.handler.TokenRoutes;
+import io.ottla.http.handler.TopicRoutes;
+import io.ottla.http.handler.TransactionRoutes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -62,7 +62,7 @@ final class Routes {
    * @param url where clients reach that server
    */
   static RouteTable of(
-      UseCases use,
+      Services use,
       ServerCounts counts,
       AuditEntries audited,
       Optional<Tokens> tokens,

@@ -1,7 +1,7 @@
 package io.ottla.kafka.request;
 
-import io.ottla.access.right.Rights;
-import io.ottla.broker.UseCases;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.service.Services;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
@@ -12,14 +12,14 @@ import org.apache.kafka.common.protocol.ApiMessage;
  * @param body the parsed request. Byte fields are parts of the received frame, which is not reused
  * @param seat the broker that the client has asked
  */
-public record Call<T extends ApiMessage>(short version, T body, Seat seat, Client client) {
+public record Call<T extends ApiMessage>(short version, T body, ListenerBroker seat, Client client) {
   /** The use cases of the deployment. */
-  public UseCases useCases() {
+  public Services useCases() {
     return client.useCases();
   }
 
   /** The rights of the caller, which use cases take as an argument. */
-  public Rights rights() {
+  public Permissions rights() {
     return client.principal().rights();
   }
 }

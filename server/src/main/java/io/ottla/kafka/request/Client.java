@@ -1,7 +1,7 @@
 package io.ottla.kafka.request;
 
-import io.ottla.access.caller.Principal;
-import io.ottla.broker.UseCases;
+import io.ottla.security.authentication.Principal;
+import io.ottla.service.Services;
 import java.net.InetAddress;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
@@ -19,7 +19,7 @@ public record Client(
     String id,
     InetAddress address,
     Principal principal,
-    UseCases useCases,
+    Services useCases,
     OldestBatches batches,
     RefusedBatches refusals,
     AtomicReference<Optional<ConnectionSession>> session) {
@@ -29,7 +29,7 @@ public record Client(
   }
 
   /** Creates a client that has sent no batch. */
-  public Client(String id, InetAddress address, Principal principal, UseCases useCases) {
+  public Client(String id, InetAddress address, Principal principal, Services useCases) {
     this(
         id,
         address,

@@ -1,6 +1,6 @@
 package io.ottla.kafka.request;
 
-import io.ottla.broker.answer.RefusalCode;
+import io.ottla.platform.result.ErrorCode;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -14,7 +14,7 @@ public final class ErrorCodes {
    * Returns the error for a refusal. Requests to produce, to fetch and of groups have errors of
    * their own for the cases in which clients look for another broker.
    */
-  public static Errors of(RefusalCode code) {
+  public static Errors of(ErrorCode code) {
     return switch (code) {
       case INVALID_REQUEST, CLUSTER_REQUIRED, LOG_DIRECTORY_IN_USE, PORT_IN_USE, DAMAGED_BACKUP ->
           Errors.INVALID_REQUEST;

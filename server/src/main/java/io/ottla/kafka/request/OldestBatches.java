@@ -1,6 +1,6 @@
 package io.ottla.kafka.request;
 
-import io.ottla.broker.sequence.BatchSequence;
+import io.ottla.state.producer.BatchSequence;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;

@@ -2,12 +2,12 @@ package io.ottla.kafka.sasl;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ottla.access.caller.Authenticator.Claimed;
-import io.ottla.access.caller.Entrance;
-import io.ottla.access.caller.Principal;
-import io.ottla.access.scram.ScramExchange;
-import io.ottla.access.scram.ScramMechanism;
-import io.ottla.access.scram.ScramVerifier;
+import io.ottla.security.authentication.Authenticator.Claimed;
+import io.ottla.security.authentication.AuthenticatorChain;
+import io.ottla.security.authentication.Principal;
+import io.ottla.security.scram.ScramExchange;
+import io.ottla.security.scram.ScramMechanism;
+import io.ottla.security.scram.ScramVerifier;
 import java.net.InetAddress;
 import java.util.Arrays;
 import java.util.List;
@@ -27,13 +27,13 @@ import org.jspecify.annotations.Nullable;
  * may do so again later, with newer credentials. One owner, the thread of the connection.
  */
 public final class SaslSession {
-  private final Entrance entrance;
+  private final AuthenticatorChain entrance;
   private final InetAddress client;
   private @Nullable Mechanism mechanism;
   private @Nullable Principal caller;
 
   /** Begins with a client of whom nothing is known. */
-  public SaslSession(Entrance entrance, InetAddress client) {
+  public SaslSession(AuthenticatorChain entrance, InetAddress client) {
     this.entrance = entrance;
     this.client = client;
   }
@@ -116,7 +116,7 @@ public final class SaslSession {
     private TokenMechanisms() {}
 
     /** Returns the mechanism with a password, which is the token (RFC 4616). */
-    static Mechanism plain(Entrance entrance) {
+    static Mechanism plain(AuthenticatorChain entrance) {
       return message -> {
         Matcher parts = PLAIN_FORM.matcher(new String(message, UTF_8));
         return parts.matches()
@@ -126,7 +126,7 @@ public final class SaslSession {
     }
 
     /** Returns the mechanism with a bearer token (RFC 7628). */
-    static Mechanism bearer(Entrance entrance) {
+    static Mechanism bearer(AuthenticatorChain entrance) {
       return message -> {
         for (String field : new String(message, UTF_8).split("\1", -1)) {
           if (field.regionMatches(true, 0, BEARER_FIELD, 0, BEARER_FIELD.length())) {
@@ -137,7 +137,7 @@ public final class SaslSession {
       };
     }
 
-    private static SaslStep known(Entrance entrance, String token) {
+    private static SaslStep known(AuthenticatorChain entrance, String token) {
       return entrance
           .admit(token)
           .<SaslStep>map(caller -> new SaslStep.Known(caller, NOTHING))
@@ -151,13 +151,13 @@ public final class SaslSession {
    * names cannot be tried out.
    */
   private static final class ScramToken implements Mechanism {
-    private final Entrance entrance;
+    private final AuthenticatorChain entrance;
     private final ScramMechanism mechanism;
     private @Nullable OpenExchange begun;
 
     private record OpenExchange(ScramExchange exchange, Optional<Principal> caller) {}
 
-    ScramToken(Entrance entrance, ScramMechanism mechanism) {
+    ScramToken(AuthenticatorChain entrance, ScramMechanism mechanism) {
       this.entrance = entrance;
       this.mechanism = mechanism;
     }

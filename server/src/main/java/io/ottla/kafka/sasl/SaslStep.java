@@ -1,6 +1,6 @@
 package io.ottla.kafka.sasl;
 
-import io.ottla.access.caller.Principal;
+import io.ottla.security.authentication.Principal;
 
 /** The consequence of a client's message. */
 sealed interface SaslStep {

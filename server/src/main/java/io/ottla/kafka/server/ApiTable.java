@@ -1,16 +1,16 @@
 package io.ottla.kafka.server;
 
-import io.ottla.kafka.cluster.ClusterApis;
-import io.ottla.kafka.cluster.FirstUse;
-import io.ottla.kafka.fetch.FetchApis;
-import io.ottla.kafka.group.GroupApis;
-import io.ottla.kafka.produce.ProduceApis;
+import io.ottla.kafka.handler.cluster.ClusterApis;
+import io.ottla.kafka.handler.cluster.AutoTopicCreation;
+import io.ottla.kafka.handler.fetch.FetchApis;
+import io.ottla.kafka.handler.group.GroupApis;
+import io.ottla.kafka.handler.produce.ProduceApis;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Response;
-import io.ottla.kafka.share.ShareGroups;
-import io.ottla.kafka.topic.TopicApis;
-import io.ottla.kafka.transaction.TransactionApis;
+import io.ottla.kafka.handler.share.ShareGroups;
+import io.ottla.kafka.handler.topic.TopicApis;
+import io.ottla.kafka.handler.transaction.TransactionApis;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -37,7 +37,7 @@ public final class ApiTable {
     all.add(Api.of(ApiKeys.SASL_AUTHENTICATE, 0, 2, Api.SMALL, ApiTable::answeredByConnection));
     ApiVersions versions = new ApiVersions(List.copyOf(all));
     all.add(Api.of(ApiKeys.API_VERSIONS, 0, ApiVersions.HIGHEST, Api.SMALL, versions));
-    all.forEach(api -> ApiRight.of(api.key())); // each has one, or this server does not start
+    all.forEach(api -> ApiPermission.of(api.key())); // each has one, or this server does not start
     return new ApiTable(
         all.stream()
             .collect(Collectors.toUnmodifiableMap(api -> api.key().id, Function.identity())));
@@ -48,7 +48,7 @@ public final class ApiTable {
   }
 
   /** Returns the table of all APIs that this server has. */
-  static ApiTable ofThisServer(FirstUse firstUse) {
+  static ApiTable ofThisServer(AutoTopicCreation firstUse) {
     return of(
         Stream.of(
                 ClusterApis.all(firstUse),

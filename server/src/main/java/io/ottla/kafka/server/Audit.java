@@ -1,6 +1,6 @@
 package io.ottla.kafka.server;
 
-import io.ottla.access.caller.Principal;
+import io.ottla.security.authentication.Principal;
 import java.net.InetAddress;
 import java.util.Optional;
 import java.util.Set;

@@ -1,11 +1,11 @@
 package io.ottla.kafka.server;
 
-import io.ottla.broker.port.KafkaPorts;
-import io.ottla.broker.serve.Entrances;
-import io.ottla.broker.serve.ServingCluster;
-import io.ottla.broker.serve.TopicDirectory;
-import io.ottla.kafka.request.Seat;
-import io.ottla.loop.RecurringTask;
+import io.ottla.cluster.listener.KafkaPorts;
+import io.ottla.cluster.api.KafkaEndpoints;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.kafka.request.ListenerBroker;
+import io.ottla.platform.concurrent.RecurringTask;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,7 +46,7 @@ public final class BrokerPorts implements AutoCloseable {
      *
      * @throws IOException if the port is taken
      */
-    KafkaListener open(Seat seat, int port) throws IOException;
+    KafkaListener open(ListenerBroker seat, int port) throws IOException;
   }
 
   private record BrokerKey(UUID clusterId, int broker) {}
@@ -92,7 +92,7 @@ public final class BrokerPorts implements AutoCloseable {
   }
 
   /** Opens and moves the ports of a cluster, and adds its brokers that should have one. */
-  private void look(ServingCluster cluster, Entrances entrances, Set<BrokerKey> wanted) {
+  private void look(ServingCluster cluster, KafkaEndpoints entrances, Set<BrokerKey> wanted) {
     KafkaPorts ports = entrances.ports();
     List<Integer> missing = new ArrayList<>();
     for (int broker : entrances.runningHere()) {
@@ -139,7 +139,7 @@ public final class BrokerPorts implements AutoCloseable {
       int port = ports.wanted(broker).orElse(KafkaPorts.ANY);
       BrokerKey place = new BrokerKey(cluster.id(), broker);
       try {
-        KafkaListener listener = opener.open(new Seat(cluster, broker), port);
+        KafkaListener listener = opener.open(new ListenerBroker(cluster, broker), port);
         open.put(place, new OpenPort(ports, port, listener));
         made.add(place);
       } catch (IOException e) {

@@ -3,9 +3,9 @@ package io.ottla.kafka.server;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Response;
-import io.ottla.kafka.request.Seat;
+import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.kafka.wire.ClientTimes;
-import io.ottla.kafka.wire.ErrorAnswers;
+import io.ottla.kafka.wire.ErrorResponses;
 import io.ottla.kafka.wire.FrameHead;
 import io.ottla.kafka.wire.FrameReader;
 import io.ottla.kafka.wire.HttpRefusal;
@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * it.
  *
  * <p>Each request is handled before the next one is read. Requests to produce, and fetches that
- * wait for records, may be answered later: then {@link PendingAnswers} writes their answers. Only a
+ * wait for records, may be answered later: then {@link PendingResponses} writes their answers. Only a
  * request to produce is begun before these are written. So a client that commits an offset after a
  * publish can rely on the order.
  *
@@ -51,13 +51,13 @@ final class KafkaConnection {
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
 
   private final Wire wire;
-  private final Seat seat;
+  private final ListenerBroker seat;
   private final Service service;
   private final ClientTimes times = new ClientTimes();
   private final FrameReader frames;
-  private final PendingAnswers pending = new PendingAnswers();
+  private final PendingResponses pending = new PendingResponses();
   private final AtomicInteger underWay = new AtomicInteger();
-  private final Identification caller;
+  private final ConnectionAuthenticator caller;
   private final long openedNanos = System.nanoTime();
   private volatile boolean closed;
   private volatile boolean ending;
@@ -68,12 +68,12 @@ final class KafkaConnection {
   /** Whether the next request may come after one pause. Used by the reader only. */
   private boolean pausesOnce;
 
-  KafkaConnection(Wire wire, Seat seat, Service service) {
+  KafkaConnection(Wire wire, ListenerBroker seat, Service service) {
     this.wire = wire;
     this.seat = seat;
     this.service = service;
     this.frames = new FrameReader(wire, times, service.config().requests());
-    this.caller = new Identification(service.config().entrance(), wire, service.useCases());
+    this.caller = new ConnectionAuthenticator(service.config().entrance(), wire, service.useCases());
   }
 
   /** The times for which the connection has been waiting for its client. */
@@ -91,7 +91,7 @@ final class KafkaConnection {
   }
 
   /** The caller who uses the connection. */
-  Identification caller() {
+  ConnectionAuthenticator caller() {
     return caller;
   }
 
@@ -269,9 +269,9 @@ final class KafkaConnection {
       throw new InvalidFrameException(
           "%s version %d cannot be read: %s".formatted(api.key().name, head.version(), e));
     }
-    ApiRight right = ApiRight.of(api.key());
+    ApiPermission right = ApiPermission.of(api.key());
     if (!right.isIn(caller.rights())) {
-      return ErrorAnswers.answer(api.key(), head.version(), request.frame.bytes(), right.refusal())
+      return ErrorResponses.answer(api.key(), head.version(), request.frame.bytes(), right.refusal())
           .<Response>map(Response.Ready::new)
           .orElseGet(() -> new Response.Close("the caller has no right to " + api.key().name));
     }
@@ -302,7 +302,7 @@ final class KafkaConnection {
   }
 
   /** A request that has arrived. Used by one thread at a time. */
-  private final class ArrivedRequest implements PendingAnswers.OwedAnswer {
+  private final class ArrivedRequest implements PendingResponses.OwedAnswer {
     private final FrameHead head;
     private final Api<?> api;
     private final RequestFrame frame;

@@ -1,6 +1,6 @@
 package io.ottla.kafka.server;
 
-import io.ottla.metrics.Histogram;
+import io.ottla.platform.metrics.Histogram;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;

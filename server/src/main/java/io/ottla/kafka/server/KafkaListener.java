@@ -1,7 +1,7 @@
 package io.ottla.kafka.server;
 
-import io.ottla.access.certificate.TlsIdentity;
-import io.ottla.kafka.request.Seat;
+import io.ottla.security.tls.TlsIdentity;
+import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.kafka.wire.PlainWire;
 import io.ottla.kafka.wire.TlsWire;
 import io.ottla.kafka.wire.Wire;
@@ -38,20 +38,20 @@ public final class KafkaListener implements AutoCloseable {
 
   private final ServerSocketChannel channel;
   private final int port;
-  private final Seat seat;
+  private final ListenerBroker seat;
   private final Service service;
   private final Set<KafkaConnection> connections = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
   private volatile long endedNanos;
 
-  private KafkaListener(ServerSocketChannel channel, int port, Seat seat, Service service) {
+  private KafkaListener(ServerSocketChannel channel, int port, ListenerBroker seat, Service service) {
     this.channel = channel;
     this.port = port;
     this.seat = seat;
     this.service = service;
   }
 
-  static KafkaListener open(Seat seat, InetSocketAddress address, Service service)
+  static KafkaListener open(ListenerBroker seat, InetSocketAddress address, Service service)
       throws IOException {
     ServerSocketChannel channel = ServerSocketChannel.open();
     try {

@@ -1,12 +1,12 @@
 package io.ottla.kafka.server;
 
-import io.ottla.access.caller.Entrance;
-import io.ottla.access.certificate.TlsIdentity;
-import io.ottla.broker.UseCases;
-import io.ottla.broker.memory.MemoryBudget;
-import io.ottla.broker.memory.MemoryShare;
-import io.ottla.kafka.cluster.FirstUse;
-import io.ottla.kafka.request.Seat;
+import io.ottla.security.authentication.AuthenticatorChain;
+import io.ottla.security.tls.TlsIdentity;
+import io.ottla.service.Services;
+import io.ottla.platform.memory.MemoryBudget;
+import io.ottla.platform.memory.MemoryPool;
+import io.ottla.kafka.handler.cluster.AutoTopicCreation;
+import io.ottla.kafka.request.ListenerBroker;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -39,10 +39,10 @@ public final class KafkaServer implements AutoCloseable {
   public record Config(
       String host,
       String httpUrl,
-      Entrance entrance,
+      AuthenticatorChain entrance,
       Optional<TlsIdentity> tls,
       int connections,
-      MemoryShare requests,
+      MemoryPool requests,
       KafkaTimeouts limits,
       Audit audit) {
     /** Creates settings for a server that anybody may use, and that fit this process' heap. */
@@ -50,10 +50,10 @@ public final class KafkaServer implements AutoCloseable {
       this(
           host,
           httpUrl,
-          Entrance.OPEN,
+          AuthenticatorChain.OPEN,
           Optional.empty(),
           MemoryBudget.ofThisProcess().connections(),
-          new MemoryShare(MemoryBudget.ofThisProcess().requestBytes()),
+          new MemoryPool(MemoryBudget.ofThisProcess().requestBytes()),
           KafkaTimeouts.USUAL,
           Audit.NONE);
     }
@@ -77,7 +77,7 @@ public final class KafkaServer implements AutoCloseable {
   }
 
   /** Starts a server without ports. It answers by these use cases, and creates no topic unasked. */
-  public static KafkaServer start(Config config, UseCases useCases) {
+  public static KafkaServer start(Config config, Services useCases) {
     return start(config, useCases, false);
   }
 
@@ -86,9 +86,9 @@ public final class KafkaServer implements AutoCloseable {
    *
    * @param createsTopics whether topics are created when clients first want to use them
    */
-  public static KafkaServer start(Config config, UseCases useCases, boolean createsTopics) {
-    FirstUse firstUse =
-        new FirstUse(
+  public static KafkaServer start(Config config, Services useCases, boolean createsTopics) {
+    AutoTopicCreation firstUse =
+        new AutoTopicCreation(
             createsTopics,
             (client, topic) ->
                 config
@@ -103,10 +103,10 @@ public final class KafkaServer implements AutoCloseable {
     return start(config, useCases, ApiTable.ofThisServer(firstUse));
   }
 
-  static KafkaServer start(Config config, UseCases useCases, ApiTable apis) {
-    ConnectionWatch watch =
-        ConnectionWatch.start(
-            new ConnectionWatch.ConnectionLimits(
+  static KafkaServer start(Config config, Services useCases, ApiTable apis) {
+    ConnectionQuotas watch =
+        ConnectionQuotas.start(
+            new ConnectionQuotas.ConnectionLimits(
                 config.connections(),
                 Math.max(1, config.connections() / 2),
                 config.limits().idle(),
@@ -123,7 +123,7 @@ public final class KafkaServer implements AutoCloseable {
    * @return the open port, which its owner closes when the broker ends
    * @throws IOException if the port is taken
    */
-  public KafkaListener listen(Seat seat, int port) throws IOException {
+  public KafkaListener listen(ListenerBroker seat, int port) throws IOException {
     listeners.removeIf(KafkaListener::isClosed);
     KafkaListener listener =
         KafkaListener.open(seat, new InetSocketAddress(service.config().host(), port), service);

@@ -1,11 +1,11 @@
 package io.ottla.kafka.server;
 
-import io.ottla.broker.UseCases;
+import io.ottla.service.Services;
 
 /** The parts of a server that all its connections share. Thread-safe. */
 record Service(
     KafkaServer.Config config,
     ApiTable apis,
-    UseCases useCases,
-    ConnectionWatch watch,
+    Services useCases,
+    ConnectionQuotas watch,
     KafkaCounts counts) {}

@@ -1,6 +1,6 @@
 package io.ottla.kafka.wire;
 
-import io.ottla.broker.memory.MemoryShare;
+import io.ottla.platform.memory.MemoryPool;
 import io.ottla.kafka.wire.InvalidFrameException.Speaks;
 import java.io.EOFException;
 import java.io.IOException;
@@ -39,7 +39,7 @@ public final class FrameReader {
 
   private final Wire wire;
   private final ClientTimes times;
-  private final MemoryShare memory;
+  private final MemoryPool memory;
 
   /** Bytes that have come and are not read yet, between position and limit. */
   private final ByteBuffer ahead = ByteBuffer.allocate(AHEAD_BYTES).limit(0);
@@ -58,7 +58,7 @@ public final class FrameReader {
    *
    * @param memory the memory for the requests of all connections
    */
-  public FrameReader(Wire wire, ClientTimes times, MemoryShare memory) {
+  public FrameReader(Wire wire, ClientTimes times, MemoryPool memory) {
     this.wire = wire;
     this.times = times;
     this.memory = memory;

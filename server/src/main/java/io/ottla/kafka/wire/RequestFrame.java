@@ -1,6 +1,6 @@
 package io.ottla.kafka.wire;
 
-import io.ottla.broker.memory.MemoryShare;
+import io.ottla.platform.memory.MemoryPool;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -15,12 +15,12 @@ public final class RequestFrame implements AutoCloseable {
 
   private static final Duration PATIENCE = Duration.ofSeconds(10);
 
-  private final MemoryShare memory;
+  private final MemoryPool memory;
   private long neededBytes;
   private long takenBytes;
   private ByteBuffer bytes = ByteBuffer.allocate(0);
 
-  RequestFrame(MemoryShare memory) {
+  RequestFrame(MemoryPool memory) {
     this.memory = memory;
   }
 

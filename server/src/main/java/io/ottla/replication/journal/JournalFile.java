@@ -1,6 +1,6 @@
 package io.ottla.replication.journal;
 
-import io.ottla.disk.Disk;
+import io.ottla.platform.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

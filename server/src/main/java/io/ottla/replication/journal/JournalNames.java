@@ -1,6 +1,6 @@
 package io.ottla.replication.journal;
 
-import io.ottla.disk.Disk;
+import io.ottla.platform.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -38,7 +38,7 @@ public final class JournalNames {
   /** The open file whose name is forced; null while there is none. */
   private @Nullable Path open;
 
-  /** The first index of the {@link CutNote} on disk; {@link #NOWHERE} if there is none. */
+  /** The first index of the {@link TruncationMarker} on disk; {@link #NOWHERE} if there is none. */
   private volatile long notedFrom;
 
   /**
@@ -81,7 +81,7 @@ public final class JournalNames {
    */
   public static JournalNames open(Disk disk, Path journal) throws IOException {
     return new JournalNames(
-        disk, journal, CutNote.read(disk, journal).map(CutNote::from).orElse(NOWHERE));
+        disk, journal, TruncationMarker.read(disk, journal).map(TruncationMarker::from).orElse(NOWHERE));
   }
 
   /**
@@ -125,7 +125,7 @@ public final class JournalNames {
   private synchronized void notePending() throws IOException {
     long untouched = cuts.get().untouchedUpTo();
     if (untouched == Long.MAX_VALUE) {
-      CutNote.remove(disk, journal);
+      TruncationMarker.remove(disk, journal);
       notedFrom = NOWHERE;
     } else {
       note(untouched + 1);
@@ -136,7 +136,7 @@ public final class JournalNames {
     // The engine has written the leader's term before it cuts. Without a term, nothing is
     // explained.
     long term = VoteFile.term(disk, journal).orElse(0L);
-    new CutNote(from, term).write(disk, journal);
+    new TruncationMarker(from, term).write(disk, journal);
     notedFrom = from;
   }
 

@@ -1,8 +1,8 @@
 package io.ottla.replication.journal;
 
-import io.ottla.disk.Disk;
-import io.ottla.disk.Disk.OpenMode;
-import io.ottla.disk.DiskFile;
+import io.ottla.platform.disk.Disk;
+import io.ottla.platform.disk.Disk.OpenMode;
+import io.ottla.platform.disk.DiskFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * checkpoint is taken out of the journal, so that Ratis never reads it.
  *
  * <p>Damage in the very last entries, with no intact entry behind it, looks like a torn tail. The
- * broker's notes reveal such a loss (see {@link AckNotes}).
+ * broker's notes reveal such a loss (see {@link AckWatermarks}).
  */
 public final class JournalScan {
   /** The size of the largest entry. */
@@ -31,11 +31,11 @@ public final class JournalScan {
 
   private final Disk disk;
   private final TermIndex checkpoint;
-  private final JournalMender mender;
+  private final JournalRepair mender;
   private final List<JournalFile> segments;
 
   private JournalScan(
-      Disk disk, TermIndex checkpoint, JournalMender mender, List<JournalFile> segments) {
+      Disk disk, TermIndex checkpoint, JournalRepair mender, List<JournalFile> segments) {
     this.disk = disk;
     this.checkpoint = checkpoint;
     this.mender = mender;
@@ -49,10 +49,10 @@ public final class JournalScan {
    * @param checkpoint the place of the newest whole checkpoint, {@link TermIndex#INITIAL_VALUE} if
    *     there is none
    */
-  public static Judged judge(Disk disk, Path journal, TermIndex checkpoint) throws IOException {
-    JournalMender mender = new JournalMender(disk, journal);
+  public static JournalStatus judge(Disk disk, Path journal, TermIndex checkpoint) throws IOException {
+    JournalRepair mender = new JournalRepair(disk, journal);
     mender.finish();
-    HalfCut.settle(disk, mender, journal);
+    TruncationRecovery.settle(disk, mender, journal);
     List<JournalFile> segments = new ArrayList<>(JournalFile.list(disk, journal));
     return new JournalScan(disk, checkpoint, mender, segments).judge();
   }
@@ -62,7 +62,7 @@ public final class JournalScan {
    * work.
    */
   public static boolean isHalfMended(Disk disk, Path journal) throws IOException {
-    return new JournalMender(disk, journal).isUnfinished();
+    return new JournalRepair(disk, journal).isUnfinished();
   }
 
   /**
@@ -81,13 +81,13 @@ public final class JournalScan {
     disk.forceDirectory(journal);
   }
 
-  private Judged judge() throws IOException {
+  private JournalStatus judge() throws IOException {
     if (segments.isEmpty()) {
-      return Judged.empty(checkpoint);
+      return JournalStatus.empty(checkpoint);
     }
     int start = startOfWhatCounts();
     if (start < 0) {
-      return Judged.lost(
+      return JournalStatus.lost(
           "journal begins at "
               + segments.getFirst().first()
               + ", checkpoint ends at "
@@ -143,28 +143,28 @@ public final class JournalScan {
    * Judges a journal whose first damage lies at or below the checkpoint. The entries above the
    * checkpoint must still be there.
    */
-  private Judged judgeDamagedStart(SegmentWalk walk, int start) throws IOException {
+  private JournalStatus judgeDamagedStart(SegmentWalk walk, int start) throws IOException {
     JournalFile segment = walk.segment;
     long first = checkpoint.getIndex() + 1;
     boolean holdsMore = segment.isOpen() || segment.last() >= first;
     int position = holdsMore ? walk.find(first) : -1;
     if (position >= 0) {
       walk.goOn(position);
-      Judged judged = judgeFrom(walk, start);
+      JournalStatus judged = judgeFrom(walk, start);
       if (judged.loss().isEmpty()) {
         mender.rewrite(segment, first, walk.bytes, position, walk.cutPosition());
       }
       return judged;
     }
     if (holdsMore && !segment.isOpen()) {
-      return Judged.lost(segment.name() + " is damaged at entry " + first);
+      return JournalStatus.lost(segment.name() + " is damaged at entry " + first);
     }
     Optional<String> behind = holdsMore ? walk.committedBehind(first) : Optional.empty();
     if (behind.isPresent()) {
-      return Judged.lost(behind.get());
+      return JournalStatus.lost(behind.get());
     }
     if (start + 1 < segments.size()) {
-      return Judged.lost(
+      return JournalStatus.lost(
           "journal has a gap between " + walk.next() + " and " + segments.get(start + 1).first());
     }
     LOG.warn(
@@ -172,7 +172,7 @@ public final class JournalScan {
         segment.path(),
         walk.next());
     mender.setAside(segments.stream().filter(s -> s.first() <= segment.first()).toList());
-    return Judged.empty(checkpoint);
+    return JournalStatus.empty(checkpoint);
   }
 
   /**
@@ -180,19 +180,19 @@ public final class JournalScan {
    * A new term begins a new file, and until that file has an entry, the journal ends in the file
    * before.
    */
-  private Judged judgeFrom(SegmentWalk walk, int start) throws IOException {
+  private JournalStatus judgeFrom(SegmentWalk walk, int start) throws IOException {
     SegmentWalk now = walk;
     TermIndex end = checkpoint;
     boolean empty = start == 0;
     for (int i = start; ; ) {
       JournalFile segment = now.segment;
       if (!segment.isOpen() && !now.isWhole()) {
-        return Judged.lost(segment.name() + " is damaged at entry " + now.next());
+        return JournalStatus.lost(segment.name() + " is damaged at entry " + now.next());
       }
       if (segment.isOpen()) {
         Optional<String> behind = now.committedBehind(now.next());
         if (behind.isPresent()) {
-          return Judged.lost(behind.get());
+          return JournalStatus.lost(behind.get());
         }
       }
       if (now.last().isPresent()) {
@@ -200,10 +200,10 @@ public final class JournalScan {
         empty = false;
       }
       if (++i == segments.size()) {
-        return empty ? Judged.empty(checkpoint) : Judged.whole(end);
+        return empty ? JournalStatus.empty(checkpoint) : JournalStatus.whole(end);
       }
       if (segments.get(i).first() != now.next()) {
-        return Judged.lost(
+        return JournalStatus.lost(
             "journal has a gap between " + now.next() + " and " + segments.get(i).first());
       }
       now = SegmentWalk.of(disk, segments.get(i));

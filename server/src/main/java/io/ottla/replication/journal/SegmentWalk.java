@@ -1,6 +1,6 @@
 package io.ottla.replication.journal;
 
-import io.ottla.disk.Disk;
+import io.ottla.platform.disk.Disk;
 import io.ottla.replication.journal.Entries.EntryFilter;
 import io.ottla.replication.journal.Entries.IntactEntry;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.ottla.replication.journal;
 
-import io.ottla.disk.Disk;
+import io.ottla.platform.disk.Disk;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
@@ -86,7 +86,7 @@ public final class VoteFile {
    * @param note the broker's note of the group
    * @param newestTerm the newest term that anybody here knows of, the journal included
    */
-  public static void mend(Disk disk, Path journal, GroupNote note, long newestTerm)
+  public static void mend(Disk disk, Path journal, AckWatermark note, long newestTerm)
       throws IOException {
     Optional<Read> found = read(disk, journal);
     long term = found.flatMap(read -> read.term().stream().boxed().findAny()).orElse(-1L);

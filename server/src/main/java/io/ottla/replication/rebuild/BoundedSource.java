@@ -1,8 +1,8 @@
 package io.ottla.replication.rebuild;
 
-import io.ottla.replication.group.Checkpoint;
-import io.ottla.replication.group.ReplicatedState.PinnedFile;
-import io.ottla.replication.network.ReplicaSource;
+import io.ottla.replication.api.Checkpoint;
+import io.ottla.replication.api.ReplicatedState.PinnedFile;
+import io.ottla.replication.transport.ReplicaSource;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Objects;

@@ -1,12 +1,12 @@
 package io.ottla.replication.rebuild;
 
-import io.ottla.disk.Disk.OpenMode;
-import io.ottla.disk.DiskFile;
-import io.ottla.loop.Chores;
-import io.ottla.replication.group.Checkpoint;
-import io.ottla.replication.group.ReplicatedState.PinnedFile;
-import io.ottla.replication.network.RaftBrokerConfig;
-import io.ottla.replication.network.ReplicaSource;
+import io.ottla.platform.disk.Disk.OpenMode;
+import io.ottla.platform.disk.DiskFile;
+import io.ottla.platform.concurrent.IoScheduler;
+import io.ottla.replication.api.Checkpoint;
+import io.ottla.replication.api.ReplicatedState.PinnedFile;
+import io.ottla.replication.transport.RaftBrokerConfig;
+import io.ottla.replication.transport.ReplicaSource;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -19,11 +19,11 @@ public final class LocalReplicaSource implements ReplicaSource {
 
   private final RaftBrokerConfig source;
   private final Checkpoint checkpoint;
-  private final Chores.Chore unpin;
+  private final IoScheduler.Chore unpin;
   private @Nullable PinnedFile opened;
   private @Nullable DiskFile file;
 
-  public LocalReplicaSource(RaftBrokerConfig source, Checkpoint checkpoint, Chores.Chore unpin) {
+  public LocalReplicaSource(RaftBrokerConfig source, Checkpoint checkpoint, IoScheduler.Chore unpin) {
     this.source = source;
     this.checkpoint = checkpoint;
     this.unpin = unpin;

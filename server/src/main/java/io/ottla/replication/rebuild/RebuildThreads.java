@@ -1,6 +1,6 @@
 package io.ottla.replication.rebuild;
 
-import io.ottla.loop.Uninterrupted;
+import io.ottla.platform.concurrent.Uninterrupted;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

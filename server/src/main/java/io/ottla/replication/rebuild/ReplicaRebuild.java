@@ -1,19 +1,19 @@
 package io.ottla.replication.rebuild;
 
-import io.ottla.disk.Disk;
-import io.ottla.replication.group.Checkpoint;
-import io.ottla.replication.group.CheckpointStore;
-import io.ottla.replication.group.FileCheck;
-import io.ottla.replication.group.FileCopy;
-import io.ottla.replication.group.GroupSpec;
-import io.ottla.replication.group.ReplicaFiles;
-import io.ottla.replication.group.ReplicatedState.PinnedFile;
-import io.ottla.replication.journal.AckNotes;
-import io.ottla.replication.journal.CutNote;
+import io.ottla.platform.disk.Disk;
+import io.ottla.replication.api.Checkpoint;
+import io.ottla.replication.api.CheckpointStore;
+import io.ottla.replication.api.FileCheck;
+import io.ottla.replication.api.FileCopy;
+import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.api.ReplicaFiles;
+import io.ottla.replication.api.ReplicatedState.PinnedFile;
+import io.ottla.replication.journal.AckWatermarks;
+import io.ottla.replication.journal.TruncationMarker;
 import io.ottla.replication.journal.JournalNames;
 import io.ottla.replication.journal.VoteFile;
-import io.ottla.replication.network.RaftBrokerConfig;
-import io.ottla.replication.network.ReplicaSource;
+import io.ottla.replication.transport.RaftBrokerConfig;
+import io.ottla.replication.transport.ReplicaSource;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -83,7 +83,7 @@ public final class ReplicaRebuild {
    * Puts the complete copies in place that a broker's last run has left. Must be done before any of
    * its replicas runs, because one could take the name of an arriving directory.
    */
-  public static void finishAll(RaftBrokerConfig config, AckNotes notes) throws IOException {
+  public static void finishAll(RaftBrokerConfig config, AckWatermarks notes) throws IOException {
     for (GroupSpec spec : config.network().groupsOf(config.brokerId())) {
       ReplicaFiles files = new ReplicaFiles(config.directory(), spec);
       new ReplicaRebuild(config.disk(), files, at -> notes.rebuilt(spec.id(), at)).finish();
@@ -312,7 +312,7 @@ public final class ReplicaRebuild {
     if (disk.exists(meta)) {
       disk.writeDurably(journal.resolve(VoteFile.NAME), disk.readAll(meta));
     }
-    CutNote.remove(disk, journal);
+    TruncationMarker.remove(disk, journal);
     JournalNames.forcePlace(disk, journal);
   }
 

@@ -1,14 +1,14 @@
 package io.ottla.replication.rebuild;
 
-import io.ottla.replication.group.FileCheck;
-import io.ottla.replication.group.GroupSpec;
-import io.ottla.replication.group.ReplicaFiles;
-import io.ottla.replication.group.ReplicaStatus;
-import io.ottla.replication.journal.AckNotes;
-import io.ottla.replication.network.BrokerLink;
-import io.ottla.replication.network.RaftBrokerConfig;
-import io.ottla.replication.network.ReplicaSource;
-import io.ottla.replication.network.ReplicaSource.Needed;
+import io.ottla.replication.api.FileCheck;
+import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.api.ReplicaFiles;
+import io.ottla.replication.api.ReplicaStatus;
+import io.ottla.replication.journal.AckWatermarks;
+import io.ottla.replication.transport.BrokerLink;
+import io.ottla.replication.transport.RaftBrokerConfig;
+import io.ottla.replication.transport.ReplicaSource;
+import io.ottla.replication.transport.ReplicaSource.Needed;
 import io.ottla.replication.rebuild.BoundedSource.SourceHangsException;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -79,7 +79,7 @@ public final class ReplicaRebuilds {
     TermIndex journalEnd(int group);
 
     /** The broker's notes of what its replicas have acked. */
-    AckNotes notes();
+    AckWatermarks notes();
 
     boolean hasEnded();
 

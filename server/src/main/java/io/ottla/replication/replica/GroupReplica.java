@@ -1,18 +1,18 @@
 package io.ottla.replication.replica;
 
-import io.ottla.disk.Disk;
-import io.ottla.replication.group.Checkpoint;
-import io.ottla.replication.group.Entry;
-import io.ottla.replication.group.FailureListener;
-import io.ottla.replication.group.GroupSpec;
-import io.ottla.replication.group.ReplicaStatus;
-import io.ottla.replication.group.ReplicatedState;
-import io.ottla.replication.group.ReplicatedState.Capture;
-import io.ottla.replication.group.ReplicatedState.LostReplicaException;
-import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
-import io.ottla.replication.group.Round;
+import io.ottla.platform.disk.Disk;
+import io.ottla.replication.api.Checkpoint;
+import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.FailureListener;
+import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.api.ReplicaStatus;
+import io.ottla.replication.api.ReplicatedState;
+import io.ottla.replication.api.ReplicatedState.Capture;
+import io.ottla.replication.api.ReplicatedState.LostReplicaException;
+import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.Proposal;
 import io.ottla.replication.journal.Envelope;
-import io.ottla.replication.journal.GroupNote;
+import io.ottla.replication.journal.AckWatermark;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
@@ -71,7 +71,7 @@ public final class GroupReplica extends JournalledState {
   private final int brokerId;
   private final GroupSpec spec;
   private final ReplicatedState state;
-  private final LedGroup led;
+  private final LocalReplicationGroup led;
   private final AppendTimes appendTimes;
   private final FailureListener onFailed;
   private final Submissions submissions = new Submissions(e -> fail("a submission failed", e));
@@ -89,8 +89,8 @@ public final class GroupReplica extends JournalledState {
   private volatile boolean abandoned;
   private volatile boolean lost;
 
-  private final ReplicaPulse pulse = new ReplicaPulse();
-  private final LeaderProof proof;
+  private final ReplicaProgress pulse = new ReplicaProgress();
+  private final LeadershipConfirmation proof;
 
   /** The reason why the state must not be touched any more. Guarded by {@link #applyTurn}. */
   private @Nullable Throwable broken;
@@ -100,7 +100,7 @@ public final class GroupReplica extends JournalledState {
       GroupSpec spec,
       Disk disk,
       ReplicatedState state,
-      LedGroup led,
+      LocalReplicationGroup led,
       InstantSource clock,
       FailureListener onFailed) {
     super(disk);
@@ -109,7 +109,7 @@ public final class GroupReplica extends JournalledState {
     this.state = state;
     this.led = led;
     this.appendTimes = new AppendTimes(clock);
-    this.proof = new LeaderProof(spec.memberBrokerIds().size());
+    this.proof = new LeadershipConfirmation(spec.memberBrokerIds().size());
     this.onFailed = onFailed;
   }
 
@@ -172,7 +172,7 @@ public final class GroupReplica extends JournalledState {
 
   @Override
   public TransactionContext startTransaction(RaftClientRequest request) {
-    Round round = (Round) request.getMessage();
+    Proposal round = (Proposal) request.getMessage();
     long commitIndex = division().getRaftLog().getLastCommittedIndex();
     Envelope envelope =
         new Envelope(
@@ -196,7 +196,7 @@ public final class GroupReplica extends JournalledState {
   @Override
   public TransactionContext preAppendTransaction(TransactionContext transaction)
       throws StateMachineException {
-    Round round = (Round) transaction.getStateMachineContext();
+    Proposal round = (Proposal) transaction.getStateMachineContext();
     long term = division().getInfo().getCurrentTerm();
     if (round.term() != term) {
       throw new StateMachineException(
@@ -257,7 +257,7 @@ public final class GroupReplica extends JournalledState {
     journalledBytes.addAndGet(data.size());
     committed(entry.getTerm(), entry.getIndex(), result);
     // Only the leader answers: the others' cache of replies need not hold results.
-    boolean answers = transaction.getStateMachineContext() instanceof Round;
+    boolean answers = transaction.getStateMachineContext() instanceof Proposal;
     return CompletableFuture.completedFuture(
         answers ? new Submissions.ResultMessage(Objects.requireNonNull(result)) : Message.EMPTY);
   }
@@ -395,7 +395,7 @@ public final class GroupReplica extends JournalledState {
     try {
       TermIndex found = placeIn.apply(now.getRaftLog());
       TermIndex checkpoint = newest.at();
-      return Optional.of(found == null ? checkpoint : GroupNote.later(found, checkpoint));
+      return Optional.of(found == null ? checkpoint : AckWatermark.later(found, checkpoint));
     } catch (IllegalStateException e) {
       return Optional.empty(); // Ratis has closed its journal meanwhile
     }
@@ -455,7 +455,7 @@ public final class GroupReplica extends JournalledState {
   }
 
   /** The proofs that this replica still leads, while it does. */
-  public LeaderProof proof() {
+  public LeadershipConfirmation proof() {
     return proof;
   }
 
@@ -468,7 +468,7 @@ public final class GroupReplica extends JournalledState {
   }
 
   /** The replica's pulse, which shows whether its work advances. */
-  public ReplicaPulse pulse() {
+  public ReplicaProgress pulse() {
     return pulse;
   }
 

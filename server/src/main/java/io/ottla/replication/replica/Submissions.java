@@ -1,7 +1,7 @@
 package io.ottla.replication.replica;
 
-import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
-import io.ottla.replication.group.Round;
+import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.Proposal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -39,13 +39,13 @@ final class Submissions {
   private final Consumer<Error> onError;
 
   /** The rounds whose outcome is open. */
-  private final Set<Round> open = ConcurrentHashMap.newKeySet();
+  private final Set<Proposal> open = ConcurrentHashMap.newKeySet();
 
   /** The reason why rounds get no more answers here; null while they do. */
   private volatile @Nullable String ended;
 
   /**
-   * Carries an entry's result through the engine by reference, as {@link Round} carries the entry.
+   * Carries an entry's result through the engine by reference, as {@link Proposal} carries the entry.
    */
   record ResultMessage(Object result) implements Message {
     @Override
@@ -64,7 +64,7 @@ final class Submissions {
 
   CompletableFuture<RoundOutcome> submit(
       RaftServer.Division division, long term, ByteBuffer payload) {
-    Round round = new Round(term, payload);
+    Proposal round = new Proposal(term, payload);
     open.add(round);
     var _ = round.outcome().whenComplete((outcome, failure) -> open.remove(round));
     String reason = ended;
@@ -87,7 +87,7 @@ final class Submissions {
     return round.outcome();
   }
 
-  private RaftClientRequest request(RaftServer.Division division, Round round) {
+  private RaftClientRequest request(RaftServer.Division division, Proposal round) {
     long call = callId.incrementAndGet();
     return RaftClientRequest.newBuilder()
         .setClientId(clientId)
@@ -102,7 +102,7 @@ final class Submissions {
 
   /** Ends a round by the engine's reply, or by the failure in place of one. */
   private static void finish(
-      Round round, @Nullable RaftClientReply reply, @Nullable Throwable failure) {
+      Proposal round, @Nullable RaftClientReply reply, @Nullable Throwable failure) {
     if (failure != null) {
       round.failed(reasonOf(failure));
     } else if (Objects.requireNonNull(reply).isSuccess()) {

@@ -1,7 +1,7 @@
 package io.ottla.server.config;
 
-import io.ottla.access.right.Rights;
-import io.ottla.broker.port.Advertised;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.cluster.listener.AdvertisedAddress;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -56,7 +56,7 @@ public final class Settings {
           "The first port for Kafka's clients; each broker has one. It is that of the first cluster"
               + " that does not choose one.");
 
-  public static final Setting<List<Advertised>> KAFKA_ADVERTISED =
+  public static final Setting<List<AdvertisedAddress>> KAFKA_ADVERTISED =
       without(
           "kafka_advertised",
           ValueType.withCommas(ValueType.advertised()),
@@ -106,7 +106,7 @@ public final class Settings {
           "The certificates that vouch for clients (PEM). Clients may then connect with a"
               + " certificate instead of a token.");
 
-  public static final Setting<Map<String, Rights>> TLS_CLIENT_RIGHTS =
+  public static final Setting<Map<String, Permissions>> TLS_CLIENT_RIGHTS =
       without(
           "tls.client_rights",
           ValueType.mapTo(ValueType.rights()),
@@ -191,7 +191,7 @@ public final class Settings {
   public static final Setting<String> OIDC_CLAIM =
       with("oidc.claim", ValueType.text(), "groups", "The claim whose values give rights.");
 
-  public static final Setting<Map<String, Rights>> OIDC_RIGHTS =
+  public static final Setting<Map<String, Permissions>> OIDC_RIGHTS =
       without("oidc.rights", ValueType.mapTo(ValueType.rights()), "The rights of each value.");
 
   public static final Setting<Long> DISK_RESERVE =

@@ -1,8 +1,8 @@
 package io.ottla.server.config;
 
-import io.ottla.access.right.Rights;
-import io.ottla.broker.port.Advertised;
-import io.ottla.http.head.Sites;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.cluster.listener.AdvertisedAddress;
+import io.ottla.http.wire.head.AllowedOrigins;
 import java.net.InetAddress;
 import java.net.URI;
 import java.nio.file.Path;
@@ -91,22 +91,22 @@ public final class ValueType<T> {
         "ORIGIN",
         "a scheme, a host and perhaps a port, such as https://app.example.org",
         List.of(),
-        text -> require(Sites.isOrigin(text), text));
+        text -> require(AllowedOrigins.isOrigin(text), text));
   }
 
   /** Returns the type of addresses that Kafka's clients are told. */
-  public static ValueType<Advertised> advertised() {
+  public static ValueType<AdvertisedAddress> advertised() {
     return one(
-        "HOST[:PORT]", "a name or address, with or without a port", List.of(), Advertised::parse);
+        "HOST[:PORT]", "a name or address, with or without a port", List.of(), AdvertisedAddress::parse);
   }
 
   /** Returns the type of rights: a role, grants or both, with spaces between them. */
-  public static ValueType<Rights> rights() {
+  public static ValueType<Permissions> rights() {
     return one(
         "RIGHTS",
         "a role, or grants such as produce:orders, with spaces between them",
         List.of(),
-        Rights::parse);
+        Permissions::parse);
   }
 
   /** Returns the type of IP addresses. */

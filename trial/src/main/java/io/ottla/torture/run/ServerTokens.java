@@ -1,12 +1,12 @@
 package io.ottla.torture.run;
 
-import io.ottla.access.caller.RateLimits;
-import io.ottla.access.right.Rights;
-import io.ottla.access.right.Rights.Role;
-import io.ottla.access.token.TokenFile;
-import io.ottla.access.token.TokenRefusedException;
-import io.ottla.access.token.Tokens;
-import io.ottla.disk.SystemDisk;
+import io.ottla.security.authentication.RateLimits;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.security.authorization.Permissions.Role;
+import io.ottla.security.token.TokenFile;
+import io.ottla.security.token.TokenRefusedException;
+import io.ottla.security.token.Tokens;
+import io.ottla.platform.disk.SystemDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -28,9 +28,9 @@ public record ServerTokens(Path file, String user, String limited) {
   public static ServerTokens create(Path file) throws IOException {
     Tokens tokens = new Tokens(new TokenFile(new SystemDisk(), file), InstantSource.system());
     try {
-      Tokens.Created user = tokens.create("user", Rights.ALL, Optional.empty());
+      Tokens.Created user = tokens.create("user", Permissions.ALL, Optional.empty());
       Tokens.Created limited =
-          tokens.create("limited", Rights.of(Role.OPERATOR), LITTLE, Optional.empty());
+          tokens.create("limited", Permissions.of(Role.OPERATOR), LITTLE, Optional.empty());
       return new ServerTokens(file, user.secret().reveal(), limited.secret().reveal());
     } catch (TokenRefusedException e) {
       throw new IOException(e);

@@ -1,13 +1,13 @@
 package io.ottla.torture.seeded;
 
-import io.ottla.broker.poll.PollEvents.PollResult;
-import io.ottla.broker.store.Outcome;
-import io.ottla.groups.cursor.Cursor;
-import io.ottla.groups.state.GroupTable;
-import io.ottla.log.batch.Header;
-import io.ottla.log.batch.StoredRecord;
-import io.ottla.log.segment.ReadResult;
-import io.ottla.replication.group.ReplicationGroup.RoundOutcome;
+import io.ottla.service.consumer.poll.PollEvents.PollResult;
+import io.ottla.state.partition.CommandResult;
+import io.ottla.state.group.cursor.Cursor;
+import io.ottla.state.group.model.GroupTable;
+import io.ottla.storage.record.Header;
+import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.segment.ReadResult;
+import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
 import java.io.IOException;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
@@ -212,7 +212,7 @@ final class Advices {
 
   static final class NotAppended {
     @Advice.OnMethodEnter
-    static void enter(@Advice.Argument(value = 0, readOnly = false) List<Outcome> results) {
+    static void enter(@Advice.Argument(value = 0, readOnly = false) List<CommandResult> results) {
       results = Mutations.asNotAppended(results);
     }
   }

@@ -27,13 +27,7 @@ public final class BugAgent {
    */
   static final String LOSE_ANSWERS = "lose-answers";
 
-  private static final String LEADER_LINE = "io.ottla.broker.distant.LeaderLine";
-  private static final String LOG = "io.ottla.log.";
-  private static final String BATCH = "io.ottla.log.batch.";
-  private static final String STORE = "io.ottla.broker.store.";
-  private static final String APPEND = "io.ottla.broker.append.";
-  private static final String GROUPS = "io.ottla.groups.";
-  private static final String REPLICATION = "io.ottla.replication.";
+  private static final String LEADER_LINE = "io.ottla.cluster.forwarding.LeaderClient";
   private static final int SHORT_JOURNAL_BYTES = 12_000;
   private static final int SEGMENT_HEADER_BYTES = 8;
   private static final int CUT_ENTRIES = 2;
@@ -59,47 +53,47 @@ public final class BugAgent {
   static void install(SeededBug bug, Instrumentation in) {
     ElementMatcher<MethodDescription> append = named("append").and(takesArguments(3));
     switch (bug) {
-      case BATCH_DROPPED -> put(in, LOG + "PartitionLog", append, Advices.DropBatch.class);
+      case BATCH_DROPPED -> put(in, "io.ottla.storage.log.PartitionLog", append, Advices.DropBatch.class);
       case BATCH_DROPPED_ON_ONE_REPLICA ->
-          put(in, LOG + "PartitionLog", append, Advices.DropBatchOnOneReplica.class);
-      case WRONG_OFFSET_TOLD -> put(in, LOG + "PartitionLog", append, Advices.WrongOffset.class);
-      case BATCH_APPENDED_TWICE -> put(in, LOG + "PartitionLog", append, Advices.AppendTwice.class);
+          put(in, "io.ottla.storage.log.PartitionLog", append, Advices.DropBatchOnOneReplica.class);
+      case WRONG_OFFSET_TOLD -> put(in, "io.ottla.storage.log.PartitionLog", append, Advices.WrongOffset.class);
+      case BATCH_APPENDED_TWICE -> put(in, "io.ottla.storage.log.PartitionLog", append, Advices.AppendTwice.class);
       case SEQUENCE_NOT_CHECKED ->
-          put(in, STORE + "PartitionProducers", named("refusal"), Advices.NeverRefuse.class);
+          put(in, "io.ottla.state.partition.PartitionProducers", named("refusal"), Advices.NeverRefuse.class);
       case BYTE_FLIPPED_AND_CHECKSUM_SKIPPED -> {
-        put(in, BATCH + "BatchPatch", named("patched"), Advices.Flip.class);
-        put(in, BATCH + "RecordBatch", named("verifyChecksum"), Advices.Skip.class);
+        put(in, "io.ottla.storage.record.BatchPatch", named("patched"), Advices.Flip.class);
+        put(in, "io.ottla.storage.record.RecordBatch", named("verifyChecksum"), Advices.Skip.class);
       }
       case STALE_READ ->
-          put(in, LOG + "LogReader", named("read").and(takesArguments(3)), Advices.Stale.class);
+          put(in, "io.ottla.storage.log.LogReader", named("read").and(takesArguments(3)), Advices.Stale.class);
       case APPENDED_TOLD_AS_NOT_APPENDED ->
-          put(in, APPEND + "PendingAppend", named("applied"), Advices.NotAppended.class);
+          put(in, "io.ottla.cluster.append.PendingAppend", named("applied"), Advices.NotAppended.class);
       case FAILURE_TOLD_AS_APPENDED ->
           put(
               in,
-              APPEND + "PendingAppend",
+              "io.ottla.cluster.append.PendingAppend",
               named("unknown").or(named("notAppended")),
               Advices.Appended.class);
       case COMMIT_NOT_APPLIED ->
           put(
               in,
-              GROUPS + "state.GroupTable",
+              "io.ottla.state.group.model.GroupTable",
               named("apply").and(takesArguments(1)),
               Advices.WithoutCommits.class);
       case COMMIT_LOWERED ->
-          put(in, GROUPS + "state.CommittedOffset", named("of"), Advices.LowerCommit.class);
+          put(in, "io.ottla.state.group.model.CommittedOffset", named("of"), Advices.LowerCommit.class);
       case COMMIT_OF_AN_OLD_GENERATION ->
-          put(in, GROUPS + "Commits", named("cursor"), Advices.CommitAnyway.class);
+          put(in, "io.ottla.state.group.Commits", named("cursor"), Advices.CommitAnyway.class);
       default -> installForReaders(bug, in);
     }
   }
 
   private static void installForReaders(SeededBug bug, Instrumentation in) {
-    String record = BATCH + "StoredRecord";
-    String decoded = "io.ottla.broker.read.DecodedBatch";
+    String record = "io.ottla.storage.record.StoredRecord";
+    String decoded = "io.ottla.service.fetch.reader.DecodedBatch";
     switch (bug) {
       case TWO_OWNERS ->
-          put(in, "io.ottla.broker.poll.PollAnswers", named("names"), Advices.PartitionZero.class);
+          put(in, "io.ottla.service.consumer.poll.PollResponses", named("names"), Advices.PartitionZero.class);
       case EVENT_SKIPPED -> put(in, decoded, isConstructor(), Advices.WithoutOne.class);
       case EVENT_SHOWN_TWICE -> put(in, decoded, isConstructor(), Advices.OneTwice.class);
       case HEADERS_LOST -> put(in, record, named("headers"), Advices.NoHeaders.class);
@@ -108,7 +102,7 @@ public final class BugAgent {
       case RETENTION_TOO_EARLY ->
           put(
               in,
-              LOG + "Retention",
+              "io.ottla.storage.log.Retention",
               named("newStartOffset").and(takesArgument(2, LongUnaryOperator.class)),
               Advices.Older.class);
       default -> installForNodes(bug, in);
@@ -117,12 +111,12 @@ public final class BugAgent {
 
   /** Puts in a bug that needs several nodes, or several brokers on different machines. */
   private static void installForNodes(SeededBug bug, Instrumentation in) {
-    String relay = "io.ottla.http.relay.Relay";
+    String relay = "io.ottla.http.proxy.RequestForwarder";
     switch (bug) {
       case PROOF_SKIPPED ->
           put(
               in,
-              REPLICATION + "replica.LedGroup",
+              "io.ottla.replication.replica.LocalReplicationGroup",
               named("stillLeads").or(named("proveLeaders")),
               Advices.Yes.class);
       case LOST_ANSWER_TOLD_AS_NOT_APPENDED ->
@@ -136,44 +130,44 @@ public final class BugAgent {
   private static void installForDuties(SeededBug bug, Instrumentation in) {
     switch (bug) {
       case REQUEST_GOES_ROUND ->
-          put(in, "io.ottla.http.body.CountedInput", named("isPassed"), Advices.No.class);
+          put(in, "io.ottla.http.wire.body.CountedInput", named("isPassed"), Advices.No.class);
       case CALL_REPEATED ->
-          put(in, "io.ottla.peer.PeerClient", named("call"), Advices.Repeat.class);
+          put(in, "io.ottla.replication.rpc.PeerClient", named("call"), Advices.Repeat.class);
       case PROMISE_FORGOTTEN ->
-          put(in, "io.ottla.broker.transaction.Promises", named("keeps"), Advices.Yes.class);
+          put(in, "io.ottla.state.transaction.TransactionOutbox", named("keeps"), Advices.Yes.class);
       case FENCE_IGNORED ->
           put(
               in,
-              "io.ottla.broker.transaction.OpenTransactions",
+              "io.ottla.state.transaction.OpenTransactions",
               named("judge"),
               Advices.NoFence.class);
       case GATE_REMOVED ->
-          put(in, REPLICATION + "network.AppendGate", named("enter"), Advices.SkipAndSay.class);
+          put(in, "io.ottla.replication.transport.AppendGate", named("enter"), Advices.SkipAndSay.class);
       case ACKED_BEFORE_FORCED ->
           put(
               in,
-              REPLICATION + "network.RaftSettings",
+              "io.ottla.replication.transport.RaftSettings",
               named("properties"),
               Advices.UnsafeFlush.class);
       case REBUILT_WITH_LESS ->
           put(
               in,
-              REPLICATION + "network.ReplicaSource$Needed",
+              "io.ottla.replication.transport.ReplicaSource$Needed",
               named("isMetBy"),
               Advices.Yes.class);
       case REPLACED_NODE_HEARD ->
-          put(in, "io.ottla.peer.PeerServer", named("end"), Advices.SkipAndSay.class);
+          put(in, "io.ottla.replication.rpc.PeerServer", named("end"), Advices.SkipAndSay.class);
       case REPLACEMENT_NOT_FORCED ->
-          put(in, "io.ottla.disk.Disk", named("writeDurably"), Advices.WriteUnforced.class);
+          put(in, "io.ottla.platform.disk.Disk", named("writeDurably"), Advices.WriteUnforced.class);
       default -> throw new IllegalArgumentException(bug.toString());
     }
   }
 
   /** As if nobody compared what a replica has with what was acked, and no checkpoint saved it. */
   private static void believeWhatIsLeft(Instrumentation in) {
-    put(in, REPLICATION + "ReplicaJudge", named("lossByNotes"), Advices.NothingLost.class);
-    put(in, REPLICATION + "network.VoteGuard", named("refusal"), Advices.NothingLost.class);
-    put(in, REPLICATION + "ReplicaCheckpoints", named("takeIfDue"), Advices.Skip.class);
+    put(in, "io.ottla.replication.ReplicaValidator", named("lossByNotes"), Advices.NothingLost.class);
+    put(in, "io.ottla.replication.transport.VoteGuard", named("refusal"), Advices.NothingLost.class);
+    put(in, "io.ottla.replication.ReplicaCheckpoints", named("takeIfDue"), Advices.Skip.class);
   }
 
   private static void put(

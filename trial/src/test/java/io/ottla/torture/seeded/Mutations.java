@@ -1,15 +1,15 @@
 package io.ottla.torture.seeded;
 
-import io.ottla.broker.poll.PollEvents.PollResult;
-import io.ottla.broker.store.Outcome;
-import io.ottla.disk.Disk;
-import io.ottla.disk.DiskFile;
-import io.ottla.groups.GroupRequest;
-import io.ottla.groups.cursor.Cursor;
-import io.ottla.groups.state.GroupTable;
-import io.ottla.groups.state.TopicPartition;
-import io.ottla.log.PartitionLog;
-import io.ottla.log.batch.StoredRecord;
+import io.ottla.service.consumer.poll.PollEvents.PollResult;
+import io.ottla.state.partition.CommandResult;
+import io.ottla.platform.disk.Disk;
+import io.ottla.platform.disk.DiskFile;
+import io.ottla.state.group.GroupRequest;
+import io.ottla.state.group.cursor.Cursor;
+import io.ottla.state.group.model.GroupTable;
+import io.ottla.state.group.model.TopicPartition;
+import io.ottla.storage.log.PartitionLog;
+import io.ottla.storage.record.StoredRecord;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.nio.ByteBuffer;
@@ -142,20 +142,20 @@ public final class Mutations {
     return stale;
   }
 
-  public static List<Outcome> asNotAppended(List<Outcome> results) {
-    if (!chance(4) || !(results.getFirst() instanceof Outcome.Appended)) {
+  public static List<CommandResult> asNotAppended(List<CommandResult> results) {
+    if (!chance(4) || !(results.getFirst() instanceof CommandResult.Appended)) {
       return results;
     }
     fired();
-    return results.stream().<Outcome>map(_ -> Outcome.NO_SUCH_PARTITION).toList();
+    return results.stream().<CommandResult>map(_ -> CommandResult.NO_SUCH_PARTITION).toList();
   }
 
   /** Settles what failed as if it had been appended somewhere. */
   public static boolean settleAsAppended(Object pending) {
     try {
-      Method settle = pending.getClass().getDeclaredMethod("settle", Outcome.class);
+      Method settle = pending.getClass().getDeclaredMethod("settle", CommandResult.class);
       settle.setAccessible(true);
-      settle.invoke(pending, new Outcome.Appended(3));
+      settle.invoke(pending, new CommandResult.Appended(3));
       fired();
       return true;
     } catch (ReflectiveOperationException e) {
@@ -204,7 +204,7 @@ public final class Mutations {
         long next = entry.getValue().nextOffset();
         targets.put(entry.getKey(), new GroupRequest.Target(word, next, ""));
       }
-      for (Method method : Class.forName("io.ottla.groups.Commits").getDeclaredMethods()) {
+      for (Method method : Class.forName("io.ottla.state.group.Commits").getDeclaredMethods()) {
         if (method.getName().equals("raise")) {
           method.setAccessible(true);
           method.invoke(null, draft, targets, bounds, nowMs);

@@ -51,11 +51,11 @@ enum SeededBug {
   /** A call to another node is repeated when its answer is lost. */
   CALL_REPEATED(
       new Trial.OfDuty(
-          "io.ottla.peer.PeerServerTest#aCallWithoutAnAnswerEndsInTimeAndIsNeverRepeated")),
+          "io.ottla.replication.rpc.PeerServerTest#aCallWithoutAnAnswerEndsInTimeAndIsNeverRepeated")),
   /** Entries that a leader on another machine sends again do not wait for the first ones. */
   GATE_REMOVED(
       new Trial.OfDuty(
-          "io.ottla.replication.distant.RemoteLinkTest"
+          "io.ottla.replication.remote.RemoteLinkTest"
               + "#entriesThatAreSentAgainAreNotAckedBeforeTheyAreForced")),
   /** A replica acks entries that its journal has not forced yet. */
   ACKED_BEFORE_FORCED(
@@ -69,20 +69,20 @@ enum SeededBug {
               + "#aRebuiltReplicaHasAllThatItHadAckedHoweverSlowlyTheLeaderApplies")),
   /** A node goes on to listen to another one whose place was given away. */
   REPLACED_NODE_HEARD(
-      new Trial.OfDuty("io.ottla.broker.node.NodeLinksTest#aNodeThatWasReplacedIsNotHeardAnyMore")),
+      new Trial.OfDuty("io.ottla.cluster.membership.NodeLinksTest#aNodeThatWasReplacedIsNotHeardAnyMore")),
   /** A node forgets in a power cut that another one was replaced. */
   REPLACEMENT_NOT_FORCED(
-      new Trial.OfDuty("io.ottla.broker.identity.NodeFilesTest#aPowerCutBringsNoReplacedNodeBack")),
+      new Trial.OfDuty("io.ottla.cluster.directory.identity.NodeFilesTest#aPowerCutBringsNoReplacedNodeBack")),
 
   /** A group forgets which promises it has kept. */
   PROMISE_FORGOTTEN(
       new Trial.OfDuty(
-          "io.ottla.broker.store.StoreTransactionsTest#readersGetExactlyWhatIsCommitted")),
+          "io.ottla.state.partition.StoreTransactionsTest#readersGetExactlyWhatIsCommitted")),
 
   /** A write passes after the end of its transaction. */
   FENCE_IGNORED(
       new Trial.OfDuty(
-          "io.ottla.broker.store.StoreTransactionsTest#readersGetExactlyWhatIsCommitted"));
+          "io.ottla.state.partition.StoreTransactionsTest#readersGetExactlyWhatIsCommitted"));
 
   @SuppressWarnings("ImmutableEnumChecker") // all trials are records of texts
   private final Trial trial;

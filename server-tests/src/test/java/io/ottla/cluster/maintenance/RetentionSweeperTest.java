@@ -1,0 +1,105 @@
+package io.ottla.cluster.maintenance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.state.partition.DataCommand;
+import io.ottla.state.partition.DataEntryCodec;
+import io.ottla.state.partition.PartitionConfig;
+import io.ottla.state.partition.PartitionDirectories;
+import io.ottla.state.partition.PartitionId;
+import io.ottla.state.partition.PartitionListener;
+import io.ottla.state.partition.PartitionReader;
+import io.ottla.state.partition.DataGroupStateMachine;
+import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.storage.record.Compression;
+import io.ottla.storage.record.RecordBatchBuilder;
+import io.ottla.storage.segment.OpenFiles;
+import io.ottla.replication.api.Entry;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A partition of five records, each in a segment of its own, which were appended at 1 … 5 s. */
+class RetentionSweeperTest {
+  private static final PartitionId ID = new PartitionId(new UUID(1, 1), 0);
+  private static final long RETENTION_MS = 1_000;
+
+  private DataGroupStateMachine store;
+  private long nowMs;
+
+  @BeforeEach
+  void appendFiveRecords() throws IOException {
+    ForgetfulDisk disk = new ForgetfulDisk();
+    store =
+        new DataGroupStateMachine(
+            1,
+            disk,
+            PartitionDirectories.open(disk, Path.of("/data/broker-1")),
+            new OpenFiles(5),
+            PartitionListener.NONE);
+    store.restore(Optional.empty());
+    apply(new DataCommand.CreatePartition(ID.topicId(), "t", ID.partition(), config(false, true)));
+    for (int i = 0; i < 5; i++) {
+      append();
+    }
+  }
+
+  @Test
+  void recordsGoWhenTheyAreOlderThanTheRetention() {
+    assertThat(newStartOffset(config(false, true), store.reader(), 2_000)).isEmpty();
+    assertThat(newStartOffset(config(false, true), store.reader(), 3_001)).hasValue(2);
+    assertThat(newStartOffset(config(false, true), store.reader(), 6_001)).hasValue(5);
+  }
+
+  @Test
+  void aPartitionThatIsOnlyCompactedKeepsItsOldestRecords() {
+    assertThat(newStartOffset(config(true, false), store.reader(), 1_000_000)).isEmpty();
+    assertThat(newStartOffset(config(true, true), store.reader(), 1_000_000)).hasValue(5);
+  }
+
+  @Test
+  void aRecordThatArrivesDuringTheLookStays() {
+    nowMs = 1_000_000;
+    PartitionReader busy =
+        (PartitionReader)
+            Proxy.newProxyInstance(
+                PartitionReader.class.getClassLoader(),
+                new Class<?>[] {PartitionReader.class},
+                (_, method, arguments) -> {
+                  Object answer = method.invoke(store.reader(), arguments);
+                  append();
+                  return answer;
+                });
+
+    OptionalLong offset = newStartOffset(config(false, true), busy, nowMs);
+
+    assertThat(offset.orElse(0)).isLessThanOrEqualTo(5);
+  }
+
+  private static OptionalLong newStartOffset(
+      PartitionConfig config, PartitionReader reader, long nowMs) {
+    return RetentionSweeper.newStartOffset(ID, config, reader, at -> nowMs - at);
+  }
+
+  private static PartitionConfig config(boolean compacted, boolean retained) {
+    return new PartitionConfig(1, Long.MAX_VALUE, RETENTION_MS, -1, compacted, retained);
+  }
+
+  private void append() throws IOException {
+    nowMs += 1_000;
+    RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
+    batch.append(nowMs, null, ByteBuffer.wrap(new byte[] {1}), List.of());
+    apply(new DataCommand.Append(ID.topicId(), ID.partition(), batch.build(), Optional.empty()));
+  }
+
+  private void apply(DataCommand command) throws IOException {
+    store.apply(new Entry(nowMs + 1, 1, nowMs, DataEntryCodec.encode(List.of(command))));
+  }
+}

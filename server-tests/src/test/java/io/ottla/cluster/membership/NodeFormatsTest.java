@@ -1,0 +1,110 @@
+package io.ottla.cluster.membership;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.cluster.placement.BrokerName;
+import io.ottla.cluster.placement.Topology;
+import io.ottla.cluster.placement.TopologyCommand;
+import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
+import io.ottla.replication.api.Entry;
+import io.ottla.testkit.Golden;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** The bytes of the group in which the nodes agree: its entries, its checkpoint and its origin. */
+class NodeFormatsTest {
+  private static final UUID CLUSTER = new UUID(0, 1);
+  private static final List<DeploymentCommand> COMMANDS =
+      List.of(
+          DeploymentCommand.create(cluster(), 9092, List.of(1)),
+          DeploymentCommand.made(CLUSTER, 2),
+          DeploymentCommand.listenOn(CLUSTER, 9192),
+          DeploymentCommand.replace(3, new UUID(0, 3)),
+          DeploymentCommand.tokens("", "{}"),
+          DeploymentCommand.delete(new UUID(0, 4)));
+  private static final BrokerName BROKER = new BrokerName(CLUSTER, 1);
+  private static final BrokerName VOTE = new BrokerName(BrokerName.VOTERS, 1);
+  private static final List<TopologyCommand> CHANGES =
+      List.of(
+          new TopologyCommand.SettleCluster(CLUSTER, List.of(1)),
+          new TopologyCommand.AddNode(4, new UUID(0, 6)),
+          new TopologyCommand.DrainNode(1, true),
+          new TopologyCommand.BeginMove(BROKER, 4, Topology.FOUNDED.cellOf(BROKER)),
+          new TopologyCommand.HandOverMove(10),
+          new TopologyCommand.FinishMove(10),
+          new TopologyCommand.WithdrawMove(10),
+          new TopologyCommand.RemakeBroker(VOTE, 4, Topology.FOUNDED.cellOf(VOTE)),
+          new TopologyCommand.RemoveNode(1));
+
+  private static final List<DeploymentCommand> SPLIT =
+      List.of(
+          DeploymentCommand.place(new TopologyCommand.RaiseLevel(1)),
+          DeploymentCommand.split(
+              cluster().split(2, 200), new TopologyCommand.BeginSplit(CLUSTER, 1, 2)),
+          DeploymentCommand.place(new TopologyCommand.NoteSeeds(17, List.of(2))),
+          DeploymentCommand.place(new TopologyCommand.FinishSplit(17)));
+
+  private static ClusterIdentity cluster() {
+    var brokers = List.of(new BrokerIdentity(1, "10.0.0.1", 8080, 100));
+    return new ClusterIdentity(
+        CLUSTER, 1, "c1", "logs/c1", 3, 168, new UUID(0, 2), brokers, 100, false, List.of());
+  }
+
+  @Test
+  void entriesAndCheckpointKeepTheirBytes() throws IOException {
+    Golden golden = Golden.named("deployment-group");
+    DeploymentState state = new DeploymentState(Optional.of(DeploymentView.EMPTY), _ -> {});
+    long index = 0;
+    for (DeploymentCommand command : COMMANDS) {
+      ByteBuffer payload = ByteBuffer.wrap(NodeJson.write(command));
+      index++;
+      golden.add("entry " + index, payload);
+      state.apply(new Entry(index, 1, 1_000, payload));
+    }
+    golden.add("the state in a checkpoint", state.capture().state());
+    ForgetfulDisk disk = new ForgetfulDisk();
+    Path data = Path.of("/");
+    DeploymentView first = BootstrapState.on(List.of(cluster()), 2, 3, "{}").view();
+    new BootstrapState(new UUID(0, 5), first).write(disk, data);
+    golden.add(".first-agreement", disk.readAll(BootstrapState.path(data)));
+
+    for (TopologyCommand change : CHANGES) {
+      ByteBuffer payload = ByteBuffer.wrap(NodeJson.write(DeploymentCommand.place(change)));
+      golden.add("entry " + ++index, payload);
+      assertThat(state.apply(new Entry(index, 1, 1_000, payload)).refusal()).isEmpty();
+      if (change instanceof TopologyCommand.HandOverMove
+          || change instanceof TopologyCommand.RemoveNode) {
+        golden.add("the state after it", state.capture().state());
+        state.restore(Optional.of(state.capture().state()));
+      }
+    }
+    for (DeploymentCommand command : SPLIT) {
+      ByteBuffer payload = ByteBuffer.wrap(NodeJson.write(command));
+      golden.add("entry " + ++index, payload);
+      assertThat(state.apply(new Entry(index, 1, 1_000, payload)).refusal()).isEmpty();
+      if (command.identity().isPresent()) {
+        golden.add("the state after it", state.capture().state());
+        state.restore(Optional.of(state.capture().state()));
+      }
+    }
+    golden.verify();
+  }
+
+  @Test
+  void everyCommandIsAmongThem() {
+    assertThat(
+            Stream.concat(CHANGES.stream(), SPLIT.stream().flatMap(one -> one.change().stream())))
+        .hasSameSizeAs(TopologyCommand.class.getPermittedSubclasses());
+    assertThat(Stream.concat(COMMANDS.stream(), SPLIT.stream()))
+        .map(DeploymentCommand::kind)
+        .containsOnly(DeploymentCommand.CommandKind.values());
+  }
+}

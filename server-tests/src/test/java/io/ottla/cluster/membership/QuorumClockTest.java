@@ -1,0 +1,36 @@
+package io.ottla.cluster.membership;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class QuorumClockTest {
+  private static final long YEAR_MS = 365L * 24 * 3_600_000;
+  private static final long NOW_MS = 1_800_000_000_000L;
+
+  private static long agreed(long own, Long... others) {
+    InstantSource clock = InstantSource.fixed(Instant.ofEpochMilli(own));
+    return new QuorumClock(clock, () -> List.of(others)).millis();
+  }
+
+  @Test
+  void oneWrongClockOfThreeHasNoEffect() {
+    assertThat(agreed(NOW_MS + YEAR_MS, NOW_MS, NOW_MS + 3)).isEqualTo(NOW_MS + 3);
+    assertThat(agreed(NOW_MS - YEAR_MS, NOW_MS, NOW_MS + 3)).isEqualTo(NOW_MS);
+    assertThat(agreed(NOW_MS, NOW_MS - YEAR_MS, NOW_MS + 3)).isEqualTo(NOW_MS);
+  }
+
+  @Test
+  void ofTwoClocksTheEarlierOneCounts() {
+    assertThat(agreed(NOW_MS + YEAR_MS, NOW_MS)).isEqualTo(NOW_MS);
+    assertThat(agreed(NOW_MS, NOW_MS + YEAR_MS)).isEqualTo(NOW_MS);
+  }
+
+  @Test
+  void aNodeThatHearsNobodyHasItsOwnTime() {
+    assertThat(agreed(NOW_MS)).isEqualTo(NOW_MS);
+  }
+}

@@ -1,0 +1,126 @@
+package io.ottla.cluster.runtime;
+
+import static io.ottla.cluster.runtime.TestDeployment.value;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.ottla.service.admin.Topics;
+import io.ottla.cluster.append.Event;
+import io.ottla.service.produce.ProduceEvents;
+import io.ottla.service.produce.ProduceEvents.ProduceRequest;
+import io.ottla.state.partition.LeaderReplica;
+import io.ottla.state.partition.PartitionId;
+import io.ottla.state.metadata.TopicConfig;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class AlterTopicTest {
+  @TempDir Path data;
+
+  @Test
+  void changesOfDifferentSettingsAtOneTimeAllHold() throws IOException {
+    try (var deployment = TestDeployment.open(data)) {
+      deployment.createCluster("c1", 1);
+      deployment.createTopic("t", 1);
+      var alter = new Topics(deployment.deployment());
+      for (int i = 1; i <= 20; i++) {
+        long retentionBytes = i;
+        int maxRecordBytes = i;
+        var retention =
+            CompletableFuture.runAsync(
+                () ->
+                    value(
+                        alter.alter(change(OptionalLong.of(retentionBytes), OptionalInt.empty()))),
+                Thread::startVirtualThread);
+        value(alter.alter(change(OptionalLong.empty(), OptionalInt.of(maxRecordBytes))));
+        retention.join();
+
+        TopicConfig config =
+            deployment.deployment().all().getFirst().view().topic("t").orElseThrow().config();
+        assertThat(config.retentionBytes()).isEqualTo(retentionBytes);
+        assertThat(config.maxRecordBytes()).isEqualTo(maxRecordBytes);
+      }
+    }
+  }
+
+  /** Otherwise the old settings would remove events that are published after the answer. */
+  @Test
+  void theLeadersHaveAChangeWhenItIsAnswered() throws IOException {
+    try (var deployment = TestDeployment.open(data)) {
+      deployment.createCluster("c1", 1);
+      var id = new PartitionId(deployment.createTopic("t", 1).topicId(), 0);
+      var alter = new Topics(deployment.deployment());
+      LeaderReplica led = led(deployment);
+      for (int i = 1; i <= 20; i++) {
+        value(alter.alter(change(OptionalLong.of(i), OptionalInt.empty())));
+
+        assertThat(led.configs().get(id).retentionBytes()).isEqualTo(i);
+      }
+    }
+  }
+
+  @Test
+  void aSmallRetentionBySizeHoldsWithTheUsualSegments() throws IOException {
+    try (var deployment = TestDeployment.open(data)) {
+      deployment.createCluster("c1", 1);
+      UUID id = deployment.createTopic("t", 1).topicId();
+      value(
+          new Topics(deployment.deployment())
+              .alter(change(OptionalLong.of(1_000_000), OptionalInt.empty())));
+      var produce = new ProduceEvents(deployment.deployment(), InstantSource.system());
+      byte[] noise = new byte[100_000];
+      new Random(1).nextBytes(noise);
+      var event = new Event(0, null, ByteBuffer.wrap(noise), List.of(), Event.NO_TIMESTAMP);
+
+      for (int i = 0; i < 30; i++) {
+        value(
+            produce.produce(
+                new ProduceRequest(
+                    Optional.empty(),
+                    "t",
+                    List.of(event),
+                    Duration.ofSeconds(30),
+                    Optional.empty())));
+      }
+
+      await()
+          .atMost(Duration.ofSeconds(20))
+          .untilAsserted(
+              () ->
+                  assertThat(led(deployment).reader().extent(id, 0).orElseThrow().sizeBytes())
+                      .isBetween(1_000_000L, 1_300_000L));
+    }
+  }
+
+  private static LeaderReplica led(TestDeployment deployment) {
+    return TestDeployment.awaitLed(deployment.deployment().all().getFirst().dataGroup(1));
+  }
+
+  private static Topics.TopicRequest change(
+      OptionalLong retentionBytes, OptionalInt maxRecordBytes) {
+    return new Topics.TopicRequest(
+        Optional.empty(),
+        "t",
+        OptionalInt.empty(),
+        OptionalDouble.empty(),
+        retentionBytes,
+        OptionalLong.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        maxRecordBytes,
+        Optional.empty());
+  }
+}

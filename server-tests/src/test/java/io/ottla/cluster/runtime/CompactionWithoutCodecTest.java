@@ -1,0 +1,200 @@
+package io.ottla.cluster.runtime;
+
+import static io.ottla.cluster.runtime.TestDeployment.value;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.ottla.service.admin.Topics;
+import io.ottla.cluster.append.Event;
+import io.ottla.service.produce.ProduceEvents;
+import io.ottla.service.produce.ProduceEvents.ProduceRequest;
+import io.ottla.cluster.api.DataGroup;
+import io.ottla.state.partition.LeaderReplica;
+import io.ottla.state.partition.PartitionId;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.storage.record.Compression;
+import io.ottla.storage.record.RecordBatchBuilder;
+import io.ottla.storage.segment.SegmentSummary;
+import io.ottla.state.metadata.CleanupPolicy;
+import io.ottla.state.metadata.Topic;
+import io.ottla.replication.api.ReplicationSettings;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.reflect.Method;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A process that lacks the classes of a codec compacts what is written in others. */
+class CompactionWithoutCodecTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+  private static final int GROUPS = 3;
+
+  @TempDir Path data;
+
+  @Test
+  void aCodecThatIsMissingStopsOnlyItsOwnPartitions() throws Exception {
+    try (var deployment = TestDeployment.open(config(data))) {
+      deployment.createCluster("c1", GROUPS);
+      for (Compression codec : List.of(Compression.ZSTD, Compression.GZIP)) {
+        createTopic(deployment, codec);
+        publish(deployment, codec.text());
+      }
+    }
+
+    Object compactions = compactWith(new WithoutZstd());
+
+    assertThat(compactions)
+        .isEqualTo(
+            Map.of(
+                "gzip-0", true, "gzip-1", true, "gzip-2", true, "zstd-0", false, "zstd-1", false,
+                "zstd-2", false));
+  }
+
+  private Object compactWith(ClassLoader loader) throws ReflectiveOperationException {
+    Thread thread = Thread.currentThread();
+    ClassLoader before = thread.getContextClassLoader();
+    thread.setContextClassLoader(loader);
+    try {
+      Method compact =
+          loader
+              .loadClass(CompactionWithoutCodecTest.class.getName())
+              .getDeclaredMethod("compact", Path.class);
+      compact.setAccessible(true);
+      return compact.invoke(null, data);
+    } finally {
+      thread.setContextClassLoader(before);
+    }
+  }
+
+  /** Whether each partition's first segment is compacted, after sweeps of every group. */
+  static Map<String, Boolean> compact(Path data) throws IOException {
+    try (var deployment = TestDeployment.open(config(data))) {
+      deployment.awaitReady();
+      Cluster cluster = deployment.deployment().all().getFirst();
+      return await()
+          .atMost(Duration.ofSeconds(20))
+          .until(
+              () -> {
+                // A group without a leader at this instant is swept the next time.
+                cluster.upkeep().compactor().sweep();
+                return compactions(cluster);
+              },
+              seen -> seen.values().stream().filter(compacted -> compacted).count() == GROUPS);
+    }
+  }
+
+  private static Map<String, Boolean> compactions(Cluster cluster) {
+    Map<String, Boolean> compactions = new TreeMap<>();
+    for (DataGroup group : cluster.dataGroups()) {
+      LeaderReplica led = TestDeployment.awaitLed(group);
+      for (PartitionId id : led.configs().keySet()) {
+        Topic topic = cluster.view().topic(id.topicId()).orElseThrow();
+        SegmentSummary first = led.reader().segments(id.topicId(), id.partition()).getFirst();
+        if (!topic.internal()) {
+          compactions.put(topic.name() + "-" + id.partition(), first.compactions() > 0);
+        }
+      }
+    }
+    return compactions;
+  }
+
+  /**
+   * The project's classes once more, and those of the engine, which finds ours by name, in a
+   * process that seems to lack a library.
+   */
+  private static final class WithoutZstd extends ClassLoader {
+    WithoutZstd() {
+      super(CompactionWithoutCodecTest.class.getClassLoader());
+    }
+
+    @Override
+    protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+      if (name.startsWith("com.github.luben.zstd.")) {
+        throw new ClassNotFoundException(name);
+      }
+      if (!name.startsWith("io.ottla.") && !name.startsWith("org.apache.ratis.")) {
+        return super.loadClass(name, resolve);
+      }
+      synchronized (getClassLoadingLock(name)) {
+        Class<?> loaded = findLoadedClass(name);
+        return loaded == null ? define(name) : loaded;
+      }
+    }
+
+    private Class<?> define(String name) throws ClassNotFoundException {
+      try (InputStream in = getResourceAsStream(name.replace('.', '/') + ".class")) {
+        if (in == null) {
+          throw new ClassNotFoundException(name);
+        }
+        byte[] bytes = in.readAllBytes();
+        return defineClass(name, bytes, 0, bytes.length);
+      } catch (IOException e) {
+        throw new ClassNotFoundException(name, e);
+      }
+    }
+  }
+
+  private static Deployment.Config config(Path data) {
+    return new Deployment.Config(
+        List.of(data),
+        "127.0.0.1",
+        8080,
+        new SystemDisk(),
+        InstantSource.system(),
+        new BrokerSettings(
+            ReplicationSettings.forTests(),
+            100,
+            50,
+            Duration.ofMillis(50),
+            Duration.ofMillis(50),
+            Duration.ofHours(1),
+            Duration.ofHours(1)));
+  }
+
+  private static void createTopic(TestDeployment deployment, Compression codec) {
+    value(
+        new Topics(deployment.deployment())
+            .create(
+                new Topics.TopicRequest(
+                    Optional.empty(),
+                    codec.text(),
+                    OptionalInt.of(GROUPS),
+                    OptionalDouble.empty(),
+                    OptionalLong.empty(),
+                    OptionalLong.of(1024),
+                    Optional.of(codec),
+                    Optional.of(CleanupPolicy.COMPACT),
+                    OptionalInt.empty(),
+                    Optional.empty())));
+  }
+
+  private static void publish(TestDeployment deployment, String topic) {
+    var produce = new ProduceEvents(deployment.deployment(), InstantSource.system());
+    for (int i = 0; i < 120; i++) {
+      var event =
+          new Event(
+              null,
+              ByteBuffer.wrap(("key-" + i % 12).getBytes(UTF_8)),
+              ByteBuffer.wrap(
+                  "x".repeat(2 * RecordBatchBuilder.COMPRESS_FROM_BYTES).getBytes(UTF_8)),
+              List.of(),
+              Event.NO_TIMESTAMP);
+      value(
+          produce.produce(
+              new ProduceRequest(
+                  Optional.empty(), topic, List.of(event), TIMEOUT, Optional.empty())));
+    }
+  }
+}

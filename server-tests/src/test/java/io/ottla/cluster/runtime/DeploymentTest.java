@@ -1,0 +1,247 @@
+package io.ottla.cluster.runtime;
+
+import static io.ottla.cluster.runtime.TestDeployment.refusal;
+import static io.ottla.cluster.runtime.TestDeployment.value;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ottla.service.admin.ClusterDescription;
+import io.ottla.service.admin.Clusters;
+import io.ottla.service.admin.DescribeTopics;
+import io.ottla.service.admin.TopicDescription;
+import io.ottla.service.admin.Topics;
+import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ErrorCode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+
+@Execution(ExecutionMode.CONCURRENT)
+class DeploymentTest {
+  @TempDir Path data;
+
+  @Test
+  void aClusterCanBeUsedAsSoonAsItsCreationIsAnswered() throws IOException {
+    try (var deployment = TestDeployment.open(data)) {
+      ClusterDescription cluster = deployment.createCluster("c1", 3);
+
+      TopicDescription topic = deployment.createTopic("liked", 3);
+
+      assertThat(cluster.brokers())
+          .extracting(ClusterDescription.BrokerDescription::id)
+          .containsExactly(1, 2, 3);
+      assertThat(cluster.brokers()).allMatch(broker -> broker.state() == BrokerState.RUNNING);
+      assertThat(cluster.replicationFactor()).isEqualTo(3);
+      assertThat(cluster.toleratedFailures()).isEqualTo(1);
+      assertThat(topic.partitions()).hasSize(3);
+      assertThat(topic.partitions()).allMatch(partition -> partition.leader().isPresent());
+      assertThat(topic.partitions()).allMatch(partition -> partition.replicas().size() == 3);
+    }
+  }
+
+  @Test
+  void theLeadersOfATopicAreSpreadOverTheBrokers() throws IOException {
+    try (var deployment = TestDeployment.open(data)) {
+      deployment.createCluster("c1", 3);
+
+      TopicDescription topic = deployment.createTopic("liked", 3);
+
+      Set<Integer> preferred = new HashSet<>();
+      topic.partitions().forEach(partition -> preferred.add(partition.replicas().getFirst()));
+      assertThat(preferred).containsExactlyInAnyOrder(1, 2, 3);
+    }
+  }
+
+  @Test
+  void whatWasCreatedIsThereAfterAReopening() throws IOException {
+    TopicDescription before;
+    try (var deployment = TestDeployment.open(data)) {
+      deployment.createCluster("c1", 3);
+      before = deployment.createTopic("liked", 4);
+    }
+
+    try (var deployment = TestDeployment.open(data)) {
+      deployment.awaitReady();
+      TopicDescription after =
+          value(new DescribeTopics(deployment.deployment()).one(Optional.empty(), "liked"));
+
+      assertThat(after.topicId()).isEqualTo(before.topicId());
+      assertThat(after.partitions()).hasSize(4);
+    }
+  }
+
+  @Test
+  void aClustersNumberIsNeverUsedAgain() throws IOException {
+    try (var deployment = TestDeployment.open(data)) {
+      deployment.createCluster("c1", 1);
+      value(new Clusters(deployment.deployment()).delete("c1"));
+      assertThat(data.resolve("c1")).doesNotExist();
+    }
+
+    try (var deployment = TestDeployment.open(data)) {
+      deployment.createCluster("c1", 1);
+
+      assertThat(deployment.deployment().all())
+          .extracting(c -> c.identity().number())
+          .containsExactly(1);
+    }
+  }
+
+  @Test
+  void aSecondClusterOfThatNameOrDirectoryIsRefusedAndNothingIsCreated() throws IOException {
+    try (var deployment = TestDeployment.open(data)) {
+      deployment.createCluster("c1", 1);
+      var create = new Clusters(deployment.deployment());
+
+      assertThat(refusal(create.create(TestDeployment.clusterRequest("c1", 1))).code())
+          .isEqualTo(ErrorCode.CLUSTER_EXISTS);
+      for (String directory : List.of("c1", "c1/inner")) {
+        var request =
+            new Clusters.NewCluster(
+                "c2",
+                OptionalInt.of(1),
+                Optional.of(directory),
+                OptionalInt.empty(),
+                OptionalDouble.empty(),
+                OptionalInt.empty());
+        assertThat(refusal(create.create(request)).code())
+            .isEqualTo(ErrorCode.LOG_DIRECTORY_IN_USE);
+      }
+
+      assertThat(deployment.deployment().all()).hasSize(1);
+      assertThat(data.resolve("c1/inner")).doesNotExist();
+    }
+  }
+
+  @Test
+  void aDirectoryThatHoldsSomethingElseIsNotTouched() throws IOException {
+    Files.createDirectories(data.resolve("photos"));
+    Files.writeString(data.resolve("photos/cat.txt"), "cat");
+    try (var deployment = TestDeployment.open(data)) {
+      ServiceError refusal =
+          refusal(
+              new Clusters(deployment.deployment())
+                  .create(TestDeployment.clusterRequest("photos", 1)));
+
+      assertThat(refusal.code()).isEqualTo(ErrorCode.LOG_DIRECTORY_IN_USE);
+      assertThat(data.resolve("photos/cat.txt")).hasContent("cat");
+    }
+  }
+
+  @Test
+  void noClusterTakesTheNameOfAFileOfTheServers() throws IOException {
+    try (var deployment = TestDeployment.open(TestDeployment.config(data))) {
+      var create = new Clusters(deployment.deployment());
+      for (String name : List.of("deployment.json.tmp", "Deployment.copy", "deployment.lock")) {
+        ServiceError refusal = refusal(create.create(TestDeployment.clusterRequest(name, 1)));
+
+        assertThat(refusal.code()).as(name).isEqualTo(ErrorCode.INVALID_REQUEST);
+        assertThat(refusal.facts()).contains(new ErrorDetail.Field("log_directory"));
+      }
+
+      value(create.create(TestDeployment.clusterRequest("deployment.test", 1)));
+    }
+  }
+
+  @Test
+  void moreClustersThanThereIsMemoryForAreRefused() throws IOException {
+    var small = TestDeployment.config(data);
+    var settings =
+        new BrokerSettings(
+            small.settings().replication(), 12, 50, Duration.ofMillis(50), Duration.ofMillis(50));
+    try (var deployment =
+        Deployment.open(
+            new Deployment.Config(
+                small.dataDirectories(),
+                "127.0.0.1",
+                8080,
+                small.disk(),
+                small.clock(),
+                settings))) {
+      var create = new Clusters(deployment);
+      value(create.create(TestDeployment.clusterRequest("c1", 1)));
+
+      ServiceError refusal = refusal(create.create(TestDeployment.clusterRequest("c2", 3)));
+
+      assertThat(refusal.code()).isEqualTo(ErrorCode.TOO_MANY_CLUSTERS);
+      assertThat(data.resolve("c2")).doesNotExist();
+    }
+  }
+
+  @Test
+  void aSecondDeploymentOverTheSameDirectoryIsKeptOut() throws IOException {
+    try (var deployment = TestDeployment.open(data)) {
+      deployment.createCluster("c1", 1);
+
+      assertThatThrownBy(() -> TestDeployment.open(data)).hasMessageContaining("in use");
+      deployment.createTopic("still-works", 1);
+    }
+  }
+
+  @Test
+  void aTopicMadeAgainUnderItsNameIsANewOne() throws IOException {
+    try (var deployment = TestDeployment.open(data)) {
+      deployment.createCluster("c1", 3);
+      TopicDescription first = deployment.createTopic("liked", 2);
+
+      value(new Topics(deployment.deployment()).delete(Optional.empty(), "liked"));
+      TopicDescription second = deployment.createTopic("liked", 3);
+
+      assertThat(second.topicId()).isNotEqualTo(first.topicId());
+      assertThat(second.partitions()).hasSize(3);
+    }
+  }
+
+  @Test
+  void badTopicsAreRefusedAndNothingIsCreated() throws IOException {
+    try (var deployment = TestDeployment.open(data)) {
+      deployment.createCluster("c1", 1);
+      deployment.createTopic("liked", 1);
+      var create = new Topics(deployment.deployment());
+
+      assertThat(refusal(create.create(TestDeployment.topicRequest("liked", 1))).code())
+          .isEqualTo(ErrorCode.TOPIC_EXISTS);
+      assertThat(refusal(create.create(TestDeployment.topicRequest("__x", 1))).code())
+          .isEqualTo(ErrorCode.INTERNAL_TOPIC);
+      for (String name : List.of(".", "..", "a/b", "", "ä", "x".repeat(250))) {
+        assertThat(refusal(create.create(TestDeployment.topicRequest(name, 1))).facts())
+            .contains(new ErrorDetail.Field("name"));
+      }
+      for (int partitions : List.of(0, -1, 1_001)) {
+        assertThat(refusal(create.create(TestDeployment.topicRequest("t", partitions))).facts())
+            .contains(new ErrorDetail.Field("partitions"));
+      }
+
+      assertThat(value(new DescribeTopics(deployment.deployment()).all(Optional.empty())))
+          .extracting(TopicDescription::name)
+          .containsExactly("__consumer_offsets", "liked");
+    }
+  }
+
+  @Test
+  void aTopicOfSeveralClustersNeedsTheClustersName() throws IOException {
+    try (var deployment = TestDeployment.open(data)) {
+      deployment.createCluster("c1", 1);
+      deployment.createTopic("liked", 1);
+      deployment.createCluster("c2", 1);
+      var describe = new DescribeTopics(deployment.deployment());
+
+      assertThat(value(describe.one(Optional.empty(), "liked")).cluster()).isEqualTo("c1");
+      ServiceError required = refusal(describe.one(Optional.empty(), "__consumer_offsets"));
+      assertThat(required.code()).isEqualTo(ErrorCode.CLUSTER_REQUIRED);
+      assertThat(required.facts()).contains(new ErrorDetail.Candidates(List.of("c1", "c2")));
+    }
+  }
+}

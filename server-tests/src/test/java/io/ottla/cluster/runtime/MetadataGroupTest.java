@@ -1,0 +1,159 @@
+package io.ottla.cluster.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.storage.record.Compression;
+import io.ottla.state.metadata.CleanupPolicy;
+import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
+import io.ottla.state.metadata.MetadataStateMachine;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.MetadataCommand;
+import io.ottla.state.metadata.MetadataResult;
+import io.ottla.state.metadata.TopicConfig;
+import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.ReplicationGroup;
+import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+
+/** What becomes of metadata commands whose fate the group does not know. */
+class MetadataGroupTest {
+  private static final TopicConfig CONFIG =
+      new TopicConfig(-1, -1, 1 << 20, Compression.LZ4, CleanupPolicy.DELETE, 1000);
+  private static final ClusterIdentity IDENTITY =
+      new ClusterIdentity(
+          new UUID(1, 1),
+          1,
+          "c",
+          "c",
+          3,
+          168,
+          new UUID(2, 2),
+          List.of(new BrokerIdentity(1, "127.0.0.1", 8080, 0)),
+          0,
+          false,
+          List.of());
+
+  /**
+   * A time limit that tests wait out. Their first attempt must begin within it, also on a busy
+   * machine.
+   */
+  private static final Duration WAITED_OUT = Duration.ofSeconds(2);
+
+  /** Loses track of all that is submitted. */
+  private static final class Forgetful implements ReplicationGroup {
+    private final AtomicInteger submitted = new AtomicInteger();
+
+    @Override
+    public int number() {
+      return 0;
+    }
+
+    @Override
+    public Optional<Leadership> leadership() {
+      return Optional.of(new Leadership(1, 1));
+    }
+
+    @Override
+    public CompletableFuture<RoundOutcome> submit(long term, ByteBuffer payload) {
+      submitted.incrementAndGet();
+      return CompletableFuture.completedFuture(new RoundOutcome.Unknown("lost by the test"));
+    }
+
+    @Override
+    public void onLeadershipChange(Runnable listener) {}
+  }
+
+  @Test
+  void aCommandThatMayHaveBeenDoneIsNotSentAgainIfTwiceIsNotAsGoodAsOnce() {
+    for (MetadataCommand command :
+        List.of(
+            new MetadataCommand.RegisterConsumer(Optional.empty()),
+            new MetadataCommand.RegisterProducer("web-1"),
+            new MetadataCommand.AlterTopic(new UUID(1, 2), CONFIG, 3))) {
+      Forgetful group = new Forgetful();
+
+      assertThat(refusal(group, command)).isEqualTo(ErrorCode.NOT_COMMITTED);
+
+      assertThat(group.submitted).as(command.toString()).hasValue(1);
+    }
+  }
+
+  @Test
+  void aCommandThatMayBeDoneTwiceIsSentAgain() {
+    Forgetful group = new Forgetful();
+
+    assertThat(refusal(group, new MetadataCommand.ForgetConsumer(7)))
+        .isEqualTo(ErrorCode.NOT_COMMITTED);
+
+    assertThat(group.submitted).hasValueGreaterThan(1);
+  }
+
+  /** Ends its first term with the first command, whose outcome nobody ever tells. */
+  private static final class Silenced implements ReplicationGroup {
+    private final AtomicInteger term = new AtomicInteger(1);
+
+    @Override
+    public int number() {
+      return 0;
+    }
+
+    @Override
+    public Optional<Leadership> leadership() {
+      return Optional.of(new Leadership(1, term.get()));
+    }
+
+    @Override
+    public CompletableFuture<RoundOutcome> submit(long ofTerm, ByteBuffer payload) {
+      return term.getAndIncrement() == 1
+          ? new CompletableFuture<>()
+          : CompletableFuture.completedFuture(new RoundOutcome.Applied(2, applied(payload)));
+    }
+
+    private static MetadataResult applied(ByteBuffer payload) {
+      try {
+        return new MetadataStateMachine(_ -> {}).apply(new Entry(2, 2, 0, payload));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    @Override
+    public void onLeadershipChange(Runnable listener) {}
+  }
+
+  @Test
+  void aCommandWhoseLeaderIsGoneIsSentToTheNextOne() {
+    MetadataGroup metadata = new MetadataGroup(new Silenced(), ClusterView.empty(), _ -> {});
+
+    assertThat(
+            metadata.submit(
+                new MetadataCommand.InitializeCluster(IDENTITY), Duration.ofSeconds(30)))
+        .isInstanceOf(ServiceResult.Ok.class);
+  }
+
+  @Test
+  void aClusterWithoutItsFirstEntryRefusesForNow() {
+    Silenced group = new Silenced();
+    group.term.set(2);
+
+    assertThat(refusal(group, new MetadataCommand.CreateTopic(new UUID(1, 2), "t", 1, CONFIG)))
+        .isEqualTo(ErrorCode.NOT_READY);
+  }
+
+  private static ErrorCode refusal(ReplicationGroup group, MetadataCommand command) {
+    MetadataGroup metadata = new MetadataGroup(group, ClusterView.empty(), _ -> {});
+    return TestDeployment.refusal(metadata.submit(command, WAITED_OUT)).code();
+  }
+}

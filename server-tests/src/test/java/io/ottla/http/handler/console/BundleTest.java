@@ -1,0 +1,36 @@
+package io.ottla.http.handler.console;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+
+import java.util.Map;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The modules that cannot be joined. A browser runs the real bundle in {@code ConsoleTest}. */
+class BundleTest {
+  @ParameterizedTest
+  @CsvSource({
+    "import { a } from './app.js';, a cycle at app.js",
+    "import { a } from './none.js';, lacks its file none.js",
+    "import { a as b } from './app.js';, cannot bundle",
+    "export let changing = 1;, cannot bundle"
+  })
+  void aModuleThatWouldMeanSomethingElseIsRefused(String line, String reason) {
+    byte[] empty = {};
+    var sources =
+        Map.of(
+            "preact.umd.js",
+            empty,
+            "hooks.umd.js",
+            empty,
+            "uPlot.iife.min.js",
+            empty,
+            "app.js",
+            line.getBytes(UTF_8));
+
+    assertThatIllegalStateException()
+        .isThrownBy(() -> Bundle.of(sources))
+        .withMessageContaining(reason);
+  }
+}

@@ -1,0 +1,80 @@
+package io.ottla.http.handler.event;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.service.fetch.FetchRequest;
+import io.ottla.service.fetch.FetchResult;
+import io.ottla.service.consumer.poll.PollEvents.PollRequest;
+import io.ottla.service.consumer.poll.PollEvents.PollResult;
+import io.ottla.service.consumer.poll.WaitingClient;
+import io.ottla.service.consumer.stream.EventStream;
+import io.ottla.http.wire.head.RequestHeaders;
+import io.ottla.http.problem.ProblemException;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.http.routing.Request;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** What a refusal becomes, by the form that was asked for. */
+class GetEventsTest {
+  /** Every read is refused. */
+  private record Refusing(ErrorCode code) implements GetEvents.Reads {
+    @Override
+    public ServiceResult<FetchResult> fetch(FetchRequest request) {
+      return ServiceResult.refused(code, "by the test");
+    }
+
+    @Override
+    public ServiceResult<PollResult> poll(PollRequest request, WaitingClient caller) {
+      return ServiceResult.refused(code, "by the test");
+    }
+
+    @Override
+    public ServiceResult<EventStream> stream(FetchRequest request) {
+      return ServiceResult.refused(code, "by the test");
+    }
+
+    @Override
+    public ServiceResult<EventStream> stream(PollRequest request) {
+      return ServiceResult.refused(code, "by the test");
+    }
+  }
+
+  private static Request request(String accept) {
+    return new Request(
+        List.of(),
+        Map.of("topic", "t"),
+        RequestHeaders.of(Map.of("Accept", accept)),
+        new byte[0],
+        0);
+  }
+
+  @Test
+  void aBrowserIsNotSentAwayForGoodByWhatPasses() throws Exception {
+    Reply reply =
+        new GetEvents(new Refusing(ErrorCode.NO_LEADER)).handle(request("text/event-stream"));
+
+    assertThat(reply).isInstanceOf(Reply.Streamed.class);
+    assertThat(reply.status()).isEqualTo(200);
+  }
+
+  @Test
+  void othersAreToldByTheStatus() {
+    for (String accept : List.of("application/json", "application/x-ndjson")) {
+      assertThatThrownBy(
+              () -> new GetEvents(new Refusing(ErrorCode.NO_LEADER)).handle(request(accept)))
+          .isInstanceOfSatisfying(
+              ProblemException.class, e -> assertThat(e.problem().status()).isEqualTo(503));
+    }
+    assertThatThrownBy(
+            () ->
+                new GetEvents(new Refusing(ErrorCode.TOPIC_NOT_FOUND))
+                    .handle(request("text/event-stream")))
+        .isInstanceOfSatisfying(
+            ProblemException.class, e -> assertThat(e.problem().status()).isEqualTo(404));
+  }
+}

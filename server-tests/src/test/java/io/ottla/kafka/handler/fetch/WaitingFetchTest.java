@@ -1,0 +1,123 @@
+package io.ottla.kafka.handler.fetch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.service.fetch.FetchBatches;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.ObjectSerializationCache;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A fetch waits on a connection, for a partition that stays empty. */
+class WaitingFetchTest {
+  /** The last version of Fetch with the plain head that {@link #send} writes. */
+  private static final short VERSION = 11;
+
+  @TempDir private static Path directory;
+  private static ServedTopics topics;
+  private static URI address;
+
+  @BeforeAll
+  static void open() throws IOException {
+    topics = new ServedTopics(directory);
+    topics.leader(topics.createTopic("empty", 1), 0);
+    address = URI.create("tcp://" + topics.listen());
+  }
+
+  @AfterAll
+  static void close() throws IOException {
+    topics.close();
+  }
+
+  /** librdkafka asks for the offsets of further partitions behind its first fetch. */
+  @Test
+  void aRequestOfAnotherKindEndsTheWait() throws IOException {
+    try (Socket client = connect()) {
+      send(client, 1, VERSION, fetch(FetchBatches.LONGEST_WAIT));
+      send(client, 2, (short) 0, new ApiVersionsRequestData());
+
+      assertFetchAnswered(client, 1);
+      assertThat(answer(client).getInt()).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void aClientThatLeavesEndsTheWait() throws IOException {
+    try (Socket client = connect()) {
+      send(client, 1, VERSION, fetch(FetchBatches.LONGEST_WAIT));
+      client.shutdownOutput();
+
+      assertFetchAnswered(client, 1);
+      assertThat(client.getInputStream().read()).isEqualTo(-1);
+    }
+  }
+
+  @Test
+  void anotherFetchDoesNotEndTheWait() throws IOException {
+    try (Socket client = connect()) {
+      Duration wait = Duration.ofMillis(500);
+      long startNanos = System.nanoTime();
+      send(client, 1, VERSION, fetch(wait));
+      send(client, 2, VERSION, fetch(Duration.ZERO));
+
+      assertFetchAnswered(client, 1);
+      assertThat(System.nanoTime() - startNanos).isGreaterThanOrEqualTo(wait.toNanos());
+      assertFetchAnswered(client, 2);
+    }
+  }
+
+  /** Connects a client that gives up long before the longest wait is over. */
+  private static Socket connect() throws IOException {
+    Socket client = new Socket(address.getHost(), address.getPort());
+    client.setSoTimeout((int) FetchBatches.LONGEST_WAIT.dividedBy(2).toMillis());
+    return client;
+  }
+
+  private static FetchRequestData fetch(Duration wait) {
+    var partition = new FetchPartition().setPartitionMaxBytes(1 << 20);
+    return new FetchRequestData()
+        .setMaxWaitMs((int) wait.toMillis())
+        .setMinBytes(1)
+        .setTopics(List.of(new FetchTopic().setTopic("empty").setPartitions(List.of(partition))));
+  }
+
+  private static void send(Socket client, int correlationId, short version, ApiMessage body)
+      throws IOException {
+    ByteBuffer bytes = ByteBuffer.allocate(200);
+    bytes.putInt(0).putShort(body.apiKey()).putShort(version).putInt(correlationId);
+    bytes.putShort((short) -1); // no client id
+    var cache = new ObjectSerializationCache();
+    var _ = body.size(cache, version); // fills the cache
+    body.write(new ByteBufferAccessor(bytes), cache, version);
+    bytes.putInt(0, bytes.position() - Integer.BYTES);
+    client.getOutputStream().write(bytes.array(), 0, bytes.position());
+  }
+
+  private static ByteBuffer answer(Socket client) throws IOException {
+    var in = new DataInputStream(client.getInputStream());
+    return ByteBuffer.wrap(in.readNBytes(in.readInt()));
+  }
+
+  private static void assertFetchAnswered(Socket client, int correlationId) throws IOException {
+    ByteBuffer answer = answer(client);
+    assertThat(answer.getInt()).isEqualTo(correlationId);
+    var body = new FetchResponseData(new ByteBufferAccessor(answer), VERSION);
+    assertThat(body.responses().getFirst().partitions().getFirst().errorCode()).isZero();
+  }
+}

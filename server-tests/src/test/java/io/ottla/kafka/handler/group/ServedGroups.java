@@ -1,0 +1,151 @@
+package io.ottla.kafka.handler.group;
+
+import io.ottla.security.authorization.Permissions;
+import io.ottla.service.Services;
+import io.ottla.service.admin.Clusters;
+import io.ottla.service.admin.Clusters.StopMode;
+import io.ottla.service.admin.Topics;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.cluster.append.Event;
+import io.ottla.service.coordinator.GroupCoordinators;
+import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.listener.KafkaPorts;
+import io.ottla.service.produce.ProduceEvents.ProduceRequest;
+import io.ottla.cluster.api.BrokerEndpoint;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.kafka.server.BrokerPorts;
+import io.ottla.kafka.server.KafkaServer;
+import io.ottla.replication.api.ReplicationGroup.Leadership;
+import io.ottla.replication.api.ReplicationSettings;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.stream.Collectors;
+
+/** A cluster of three brokers, each with a port for Kafka's clients. */
+final class ServedGroups implements AutoCloseable {
+  private static final int BROKERS = 3;
+
+  private final Deployment deployment;
+  private final KafkaServer server;
+  private final BrokerPorts ports;
+  final Services uses;
+
+  ServedGroups(Path directory) throws IOException {
+    deployment =
+        Deployment.open(
+            new Deployment.Config(
+                List.of(directory),
+                "127.0.0.1",
+                8080,
+                new SystemDisk(),
+                InstantSource.system(),
+                new BrokerSettings(
+                    ReplicationSettings.forTests(),
+                    100,
+                    50,
+                    Duration.ofMillis(50),
+                    Duration.ofMillis(50))));
+    uses = Services.of(deployment, InstantSource.system());
+    server = KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1:1"), uses);
+    ports = BrokerPorts.start(deployment, server::listen);
+    value(
+        uses.clusters()
+            .create(
+                new Clusters.NewCluster(
+                    "c1",
+                    OptionalInt.of(BROKERS),
+                    Optional.empty(),
+                    OptionalInt.empty(),
+                    OptionalDouble.empty(),
+                    OptionalInt.of(KafkaPorts.ANY))));
+  }
+
+  ServingCluster cluster() {
+    return deployment.clusters().getFirst();
+  }
+
+  /** Returns the addresses that clients begin with. */
+  String addresses() {
+    return cluster().endpoints().stream()
+        .filter(broker -> broker.port().isPresent())
+        .map(ServedGroups::address)
+        .collect(Collectors.joining(","));
+  }
+
+  private static String address(BrokerEndpoint broker) {
+    return broker.host() + ":" + broker.port().orElseThrow();
+  }
+
+  void createTopic(String name, int partitions) {
+    value(
+        uses.topics()
+            .create(
+                new Topics.TopicRequest(
+                    Optional.empty(),
+                    name,
+                    OptionalInt.of(partitions),
+                    OptionalDouble.empty(),
+                    OptionalLong.empty(),
+                    OptionalLong.empty(),
+                    Optional.empty(),
+                    Optional.empty(),
+                    OptionalInt.empty(),
+                    Optional.empty())));
+  }
+
+  /** Appends events with these values to one partition. */
+  void publish(String topic, int partition, int first, int count) {
+    List<Event> events = new ArrayList<>();
+    for (int i = first; i < first + count; i++) {
+      ByteBuffer value = ByteBuffer.wrap(Integer.toString(i).getBytes(StandardCharsets.UTF_8));
+      events.add(new Event(partition, null, value, List.of(), Event.NO_TIMESTAMP));
+    }
+    value(
+        uses.produceEvents(Permissions.ALL)
+            .produce(
+                new ProduceRequest(
+                    Optional.empty(), topic, events, Duration.ofSeconds(30), Optional.empty())));
+  }
+
+  /** Crashes the broker that coordinates the group, and starts it again. */
+  void crashCoordinator(String group) {
+    Optional<Leadership> leader =
+        cluster()
+            .dataGroup(GroupCoordinators.dataGroupOf(group, BROKERS))
+            .replication()
+            .leadership();
+    if (leader.isPresent()) {
+      int broker = leader.get().brokerId();
+      value(uses.clusters().stopBroker("c1", broker, StopMode.CRASH));
+      value(uses.clusters().startBroker("c1", broker));
+    }
+  }
+
+  static <T> T value(ServiceResult<T> answer) {
+    return switch (answer) {
+      case ServiceResult.Ok<T>(T value) -> value;
+      case ServiceResult.Refused<T> refused -> throw new AssertionError("refused: " + refused);
+    };
+  }
+
+  @Override
+  public void close() throws IOException {
+    deployment.endWaits();
+    ports.close();
+    server.close();
+    uses.close();
+    deployment.close();
+  }
+}

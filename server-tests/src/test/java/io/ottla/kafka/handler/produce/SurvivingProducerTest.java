@@ -1,0 +1,264 @@
+package io.ottla.kafka.handler.produce;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.service.Services;
+import io.ottla.service.admin.Clusters;
+import io.ottla.service.admin.Clusters.StopMode;
+import io.ottla.service.admin.Topics;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.listener.KafkaAddress;
+import io.ottla.cluster.listener.ServerAddress;
+import io.ottla.cluster.api.BrokerEndpoint;
+import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.directory.space.DiskReserve;
+import io.ottla.state.partition.PartitionRead;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.kafka.server.BrokerPorts;
+import io.ottla.kafka.server.KafkaServer;
+import io.ottla.storage.record.RecordBatch;
+import io.ottla.storage.record.RecordBatches;
+import io.ottla.storage.record.StoredRecord;
+import io.ottla.state.metadata.Topic;
+import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.testkit.CuttingProxy;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Random;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Kafka's own producer with idempotence, while connections are cut within requests and answers, and
+ * while the leaders crash. Each value is there once and in order.
+ */
+class SurvivingProducerTest {
+  /** The address that the server tells its clients, where only the proxies listen. */
+  private static final String PROXIED = "127.0.0.2";
+
+  private static final int BROKERS = 3;
+  private static final int CRASHES = 6;
+  private static final int MOST_OPEN = 300;
+
+  @TempDir private Path directory;
+  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final Random random = new Random(seed);
+  private final List<AutoCloseable> opened = new ArrayList<>();
+
+  @AfterEach
+  void close() throws Exception {
+    for (AutoCloseable each : opened.reversed()) {
+      each.close();
+    }
+  }
+
+  @Test
+  @Timeout(300)
+  void eachValueIsThereOnceAndInOrder() throws Exception {
+    Deployment deployment = open(Deployment.open(config()));
+    Services useCases = open(Services.of(deployment, InstantSource.system()));
+    ServingCluster cluster = serve(deployment, useCases);
+    Topic topic = cluster.view().topic("survives").orElseThrow();
+    List<List<Future<RecordMetadata>>> acked = new ArrayList<>();
+    for (int partition = 0; partition < BROKERS; partition++) {
+      acked.add(new ArrayList<>());
+    }
+    Thread crashes = Thread.ofVirtual().start(() -> crashLeaders(useCases, cluster, topic));
+
+    Semaphore open = new Semaphore(MOST_OPEN);
+    try (KafkaProducer<String, String> producer = producer(cluster)) {
+      for (int i = 0; crashes.isAlive(); i++) {
+        open.acquire();
+        List<Future<RecordMetadata>> ofPartition = acked.get(i % BROKERS);
+        ofPartition.add(
+            producer.send(
+                new ProducerRecord<>("survives", i % BROKERS, null, "" + ofPartition.size()),
+                (_, _) -> open.release()));
+      }
+    }
+
+    for (int partition = 0; partition < BROKERS; partition++) {
+      List<Future<RecordMetadata>> sent = acked.get(partition);
+      assertThat(read(cluster, topic, partition))
+          .as("seed %d", seed)
+          .isEqualTo(IntStream.range(0, sent.size()).mapToObj(String::valueOf).toList());
+      for (int i = 0; i < sent.size(); i++) {
+        assertThat(sent.get(i).get().offset()).as("seed %d", seed).isIn((long) i, -1L);
+      }
+    }
+  }
+
+  private <T extends AutoCloseable> T open(T closeable) {
+    opened.add(closeable);
+    return closeable;
+  }
+
+  private Deployment.Config config() {
+    return new Deployment.Config(
+        List.of(directory),
+        new ServerAddress(
+            "127.0.0.1", 8080, new KafkaAddress("127.0.0.1", PROXIED, OptionalInt.empty())),
+        new SystemDisk(),
+        InstantSource.system(),
+        new BrokerSettings(
+            ReplicationSettings.forTests(), 100, 50, Duration.ofMillis(50), Duration.ofMillis(50)),
+        DiskReserve.usual());
+  }
+
+  /** Opens the cluster's ports, with a proxy in front of each. */
+  private ServingCluster serve(Deployment deployment, Services useCases) throws IOException {
+    value(
+        useCases
+            .clusters()
+            .create(
+                new Clusters.NewCluster(
+                    "c1",
+                    OptionalInt.of(BROKERS),
+                    Optional.empty(),
+                    OptionalInt.empty(),
+                    OptionalDouble.empty(),
+                    OptionalInt.of(0))));
+    value(
+        useCases
+            .topics()
+            .create(
+                new Topics.TopicRequest(
+                    Optional.empty(),
+                    "survives",
+                    OptionalInt.of(BROKERS),
+                    OptionalDouble.empty(),
+                    OptionalLong.empty(),
+                    OptionalLong.empty(),
+                    Optional.empty(),
+                    Optional.empty(),
+                    OptionalInt.empty(),
+                    Optional.empty())));
+    KafkaServer server =
+        open(KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1"), useCases));
+    open(BrokerPorts.start(deployment, server::listen));
+    ServingCluster cluster = value(deployment.cluster(Optional.of("c1")));
+    for (BrokerEndpoint endpoint : endpoints(cluster)) {
+      int port = endpoint.port().getAsInt();
+      open(CuttingProxy.open(new InetSocketAddress(PROXIED, port), port, new RandomCuts(seed)));
+    }
+    return cluster;
+  }
+
+  private static List<BrokerEndpoint> endpoints(ServingCluster cluster) {
+    return Awaitility.await()
+        .atMost(Duration.ofSeconds(60))
+        .until(cluster::endpoints, all -> all.stream().allMatch(each -> each.port().isPresent()));
+  }
+
+  /** Most connections last for some requests, and then end anywhere. */
+  private record RandomCuts(Random random) implements CuttingProxy.Cuts {
+    RandomCuts(long seed) {
+      this(new Random(seed));
+    }
+
+    @Override
+    public long requestBytes() {
+      return 2_000L + random.nextInt(200_000);
+    }
+
+    @Override
+    public long answerBytes() {
+      return 1_000L + random.nextInt(20_000);
+    }
+
+    @Override
+    public boolean abrupt() {
+      return random.nextBoolean();
+    }
+  }
+
+  private void crashLeaders(Services useCases, ServingCluster cluster, Topic topic) {
+    for (int i = 0; i < CRASHES; i++) {
+      DataGroup group = cluster.dataGroup(topic.groupOfPartition().get(random.nextInt(BROKERS)));
+      int leader =
+          Awaitility.await()
+              .atMost(Duration.ofSeconds(60))
+              .until(() -> group.replication().leadership(), Optional::isPresent)
+              .orElseThrow()
+              .brokerId();
+      value(useCases.clusters().stopBroker("c1", leader, StopMode.CRASH));
+      Awaitility.await()
+          .atMost(Duration.ofSeconds(60))
+          .until(() -> group.replication().leadership().isPresent());
+      value(useCases.clusters().startBroker("c1", leader));
+    }
+  }
+
+  private static KafkaProducer<String, String> producer(ServingCluster cluster) {
+    List<String> servers =
+        endpoints(cluster).stream()
+            .map(each -> each.host() + ":" + each.port().getAsInt())
+            .toList();
+    return new KafkaProducer<>(
+        Map.of(
+            "bootstrap.servers", String.join(",", servers),
+            "enable.idempotence", true,
+            "batch.size", 200,
+            "request.timeout.ms", 5_000,
+            "delivery.timeout.ms", 280_000,
+            "retry.backoff.ms", 10,
+            "reconnect.backoff.ms", 10,
+            "reconnect.backoff.max.ms", 100),
+        new StringSerializer(),
+        new StringSerializer());
+  }
+
+  private static List<String> read(ServingCluster cluster, Topic topic, int partition)
+      throws IOException {
+    DataGroup group = cluster.dataGroup(topic.groupOfPartition().get(partition));
+    List<String> values = new ArrayList<>();
+    while (true) {
+      PartitionRead.Batches read =
+          (PartitionRead.Batches)
+              Awaitility.await()
+                  .atMost(Duration.ofSeconds(60))
+                  .until(group::leaderReader, Optional::isPresent)
+                  .orElseThrow()
+                  .read(topic.id(), partition, values.size(), 1 << 20);
+      if (!read.bytes().hasRemaining()) {
+        return values;
+      }
+      for (RecordBatch batch : RecordBatches.in(read.bytes())) {
+        for (StoredRecord record : batch.records()) {
+          values.add(StandardCharsets.UTF_8.decode(record.value().duplicate()).toString());
+        }
+      }
+    }
+  }
+
+  private static <T> T value(ServiceResult<T> answer) {
+    return switch (answer) {
+      case ServiceResult.Ok<T>(T value) -> value;
+      case ServiceResult.Refused<T> refused -> throw new AssertionError("refused: " + refused);
+    };
+  }
+}

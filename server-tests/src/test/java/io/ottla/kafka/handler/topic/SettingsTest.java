@@ -1,0 +1,377 @@
+package io.ottla.kafka.handler.topic;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.security.authorization.Permissions;
+import io.ottla.storage.record.Compression;
+import io.ottla.state.metadata.CleanupPolicy;
+import io.ottla.state.metadata.TopicConfig;
+import java.io.IOException;
+import java.lang.reflect.Field;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.AlterConfigsResponseData;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopicConfig;
+import org.apache.kafka.common.message.CreateTopicsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterConfigsResource;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
+import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.TimestampType;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class SettingsTest {
+  private static final byte TOPIC = 2;
+  private static final byte BROKER = 4;
+
+  private static final int SET = 0;
+  private static final int DELETE = 1;
+  private static final int APPEND = 2;
+  private static final int SUBTRACT = 3;
+
+  private static AskedCluster cluster;
+
+  @BeforeAll
+  static void open(@TempDir Path directory) throws IOException {
+    cluster = new AskedCluster(directory);
+  }
+
+  @AfterAll
+  static void close() throws IOException {
+    cluster.close();
+  }
+
+  private static void createTopic(String name, String... settings) {
+    var topic = new CreatableTopic().setName(name).setNumPartitions(1);
+    topic.setReplicationFactor((short) -1);
+    for (String setting : settings) {
+      String[] parts = setting.split("=", 2);
+      topic.configs().add(new CreatableTopicConfig().setName(parts[0]).setValue(parts[1]));
+    }
+    var request = new CreateTopicsRequestData().setTimeoutMs(30_000);
+    request.topics().add(topic);
+    var made = cluster.ask(7, request, CreateTopicsResponseData.class).topics().find(name);
+    assertThat(made.errorMessage()).isNull();
+  }
+
+  private static TopicConfig config(String topic) {
+    return cluster.topic(topic).orElseThrow().config();
+  }
+
+  private static DescribeConfigsResult describe(
+      int version, int type, String name, List<String> keys) {
+    var request =
+        new DescribeConfigsRequestData()
+            .setIncludeSynonyms(true)
+            .setIncludeDocumentation(version >= 3)
+            .setResources(
+                List.of(
+                    new DescribeConfigsResource()
+                        .setResourceType((byte) type)
+                        .setResourceName(name)
+                        .setConfigurationKeys(keys)));
+    return cluster.ask(version, request, DescribeConfigsResponseData.class).results().getFirst();
+  }
+
+  private static Map<String, String> values(DescribeConfigsResult result) {
+    return result.configs().stream()
+        .collect(
+            Collectors.toMap(
+                DescribeConfigsResourceResult::name, DescribeConfigsResourceResult::value));
+  }
+
+  private static Errors change(String topic, boolean isTrial, Object... changes) {
+    var resource = new AlterConfigsResource().setResourceType(TOPIC).setResourceName(topic);
+    for (int i = 0; i < changes.length; i += 3) {
+      resource
+          .configs()
+          .add(
+              new AlterableConfig()
+                  .setConfigOperation(((Integer) changes[i]).byteValue())
+                  .setName((String) changes[i + 1])
+                  .setValue((String) changes[i + 2]));
+    }
+    var request = new IncrementalAlterConfigsRequestData().setValidateOnly(isTrial);
+    request.resources().add(resource);
+    var first = cluster.ask(0, request, IncrementalAlterConfigsResponseData.class);
+    return Errors.forCode(first.responses().getFirst().errorCode());
+  }
+
+  @Test
+  void everyVersionShowsWhatWasChosenAndWhatIsUsual() {
+    createTopic("shown", "compression.type=lz4", "retention.ms=9223372036854775807");
+    for (int version = 1; version <= 4; version++) {
+      DescribeConfigsResult result = describe(version, TOPIC, "shown", null);
+
+      assertThat(result.errorMessage()).isNull();
+      assertThat(values(result))
+          .as("version " + version)
+          .containsEntry("compression.type", "lz4")
+          .containsEntry("retention.ms", "-1")
+          .containsEntry("max.message.bytes", "1048576")
+          .containsEntry("min.insync.replicas", "2");
+      assertThat(result.configs())
+          .filteredOn(each -> each.configSource() == SettingValue.CHOSEN)
+          .extracting(DescribeConfigsResourceResult::name)
+          .containsExactly("compression.type", "retention.ms");
+      assertThat(result.configs().get(1).synonyms())
+          .extracting(each -> each.value())
+          .containsExactly("lz4", "gzip");
+    }
+  }
+
+  @Test
+  void onlyTheNamedSettingsAreShown() {
+    createTopic("few");
+
+    DescribeConfigsResult result = describe(4, TOPIC, "few", List.of("segment.bytes", "colour"));
+
+    assertThat(values(result)).isEqualTo(Map.of("segment.bytes", "134217728"));
+  }
+
+  @Test
+  void aBrokerDescribesItselfOnly() {
+    assertThat(values(describe(4, BROKER, "1", null)))
+        .containsEntry("auto.create.topics.enable", "false")
+        .containsEntry("default.replication.factor", "3");
+    assertThat(describe(1, BROKER, "2", null).errorCode()).isEqualTo(Errors.INVALID_REQUEST.code());
+    assertThat(describe(1, BROKER, "", null).configs()).isEmpty();
+    assertThat(describe(1, TOPIC, "never-there", null).errorCode())
+        .isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
+    assertThat(describe(1, 99, "", null).errorCode()).isEqualTo(Errors.INVALID_REQUEST.code());
+  }
+
+  @Test
+  void aChangeLeavesOtherSettingsAsTheyAre() {
+    createTopic("changed", "retention.bytes=5000", "compression.type=uncompressed");
+
+    Errors error =
+        change("changed", false, SET, "retention.ms", "3600000", SET, "max.message.bytes", "99");
+
+    assertThat(error).isEqualTo(Errors.NONE);
+    assertThat(config("changed"))
+        .isEqualTo(new TopicConfig(1, 5000, 128 << 20, Compression.NONE, CleanupPolicy.DELETE, 99));
+    assertThat(change("changed", false, DELETE, "retention.bytes", null)).isEqualTo(Errors.NONE);
+    assertThat(config("changed").retentionBytes()).isEqualTo(-1);
+  }
+
+  @Test
+  void aTrialChangesNothing() {
+    createTopic("tried");
+
+    assertThat(change("tried", true, SET, "retention.ms", "1000")).isEqualTo(Errors.NONE);
+    assertThat(change("tried", true, SET, "retention.ms", "-7")).isEqualTo(Errors.INVALID_CONFIG);
+    assertThat(config("tried").retentionHours()).isEqualTo(168);
+  }
+
+  @Test
+  void whatCannotBeChangedIsRefused() {
+    createTopic("fixed", "cleanup.policy=compact");
+    TopicConfig before = config("fixed");
+
+    assertThat(change("fixed", false, SUBTRACT, "retention.ms", "1"))
+        .isEqualTo(Errors.INVALID_CONFIG);
+    assertThat(change("fixed", false, SET, "segment.bytes", "1")).isEqualTo(Errors.INVALID_CONFIG);
+    assertThat(change("fixed", false, SET, "min.insync.replicas", "3"))
+        .isEqualTo(Errors.INVALID_CONFIG);
+    assertThat(change("fixed", false, SET, "retention.ms", null)).isEqualTo(Errors.INVALID_REQUEST);
+    assertThat(change("never-there", false, SET, "retention.ms", "1"))
+        .isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+    assertThat(change("__consumer_offsets", false, SET, "retention.ms", "1"))
+        .isEqualTo(Errors.INVALID_TOPIC_EXCEPTION);
+    assertThat(config("fixed")).isEqualTo(before);
+
+    // The same value again is no change.
+    assertThat(change("fixed", false, APPEND, "cleanup.policy", "compact")).isEqualTo(Errors.NONE);
+    assertThat(change("fixed", false, SET, "min.insync.replicas", "2")).isEqualTo(Errors.NONE);
+  }
+
+  /** A setting that promises more than is done here would lose what its topic was to keep. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "min.compaction.lag.ms=1",
+        "max.compaction.lag.ms=60000",
+        "delete.retention.ms=86400001"
+      })
+  void aPromiseThatIsNotKeptIsRefused(String setting) {
+    createTopic("kept-" + setting.substring(0, 3), "delete.retention.ms=1");
+    String[] parts = setting.split("=", 2);
+
+    assertThat(change("kept-" + setting.substring(0, 3), false, SET, parts[0], parts[1]))
+        .isEqualTo(Errors.INVALID_CONFIG);
+  }
+
+  /** Tools that copy topics set and delete all settings by name, those without an effect, too. */
+  @Test
+  void everySettingOfKafkasTopicsIsKnown() throws ReflectiveOperationException {
+    createTopic("copied");
+    for (Field field : org.apache.kafka.common.config.TopicConfig.class.getFields()) {
+      if (field.getName().endsWith("_CONFIG")) {
+        String name = (String) field.get(null);
+        assertThat(change("copied", false, DELETE, name, null)).as(name).isEqualTo(Errors.NONE);
+      }
+    }
+  }
+
+  /**
+   * MirrorMaker deletes each setting that its source has not chosen, also those of a newer Kafka.
+   */
+  @Test
+  void anUnknownSettingIsDeletedAlreadyAndCannotBeSet() {
+    createTopic("mirrored");
+
+    Errors error =
+        change("mirrored", false, DELETE, "no.such.setting", null, SET, "retention.ms", "3600000");
+
+    assertThat(error).isEqualTo(Errors.NONE);
+    assertThat(config("mirrored").retentionHours()).isEqualTo(1);
+    assertThat(change("mirrored", false, SET, "no.such.setting", "1"))
+        .isEqualTo(Errors.INVALID_CONFIG);
+  }
+
+  @Test
+  void settingsOfOtherStoragesAreTakenOnCreation() {
+    createTopic(
+        "exported",
+        "local.retention.ms=1000",
+        "local.retention.bytes=-2",
+        "remote.log.copy.disable=false",
+        "remote.log.delete.on.disable=false",
+        "leader.replication.throttled.replicas=0:1",
+        "follower.replication.throttled.replicas=");
+
+    assertThat(config("exported")).isEqualTo(TopicConfig.withRetention(168));
+  }
+
+  @Test
+  void aTopicBecomesCompactedAndGetsOtherSegments() {
+    createTopic("state");
+
+    assertThat(change("state", false, SET, "cleanup.policy", "compact")).isEqualTo(Errors.NONE);
+    assertThat(change("state", false, APPEND, "cleanup.policy", "delete")).isEqualTo(Errors.NONE);
+    assertThat(change("state", false, SET, "segment.bytes", "1048576")).isEqualTo(Errors.NONE);
+
+    assertThat(config("state").cleanupPolicy()).isEqualTo(CleanupPolicy.COMPACT_AND_DELETE);
+    assertThat(config("state").segmentBytes()).isEqualTo(1_048_576);
+    assertThat(describe(4, TOPIC, "state", null).configs())
+        .filteredOn(each -> !each.readOnly())
+        .extracting(DescribeConfigsResourceResult::name)
+        .containsExactly(
+            "cleanup.policy",
+            "compression.type",
+            "max.message.bytes",
+            "retention.bytes",
+            "retention.ms",
+            "segment.bytes",
+            "message.timestamp.type");
+  }
+
+  @Test
+  void allReplicasGiveEventsTheSameTimeOfAppendingWhileTheTopicAsksForIt() {
+    createTopic("timed", "message.timestamp.type=LogAppendTime");
+    long beforeMs = cluster.guardedMs();
+
+    cluster.append("timed", 0, 2);
+    assertThat(values(describe(4, TOPIC, "timed", null)))
+        .containsEntry("message.timestamp.type", "LogAppendTime");
+    assertThat(change("timed", false, DELETE, "message.timestamp.type", null))
+        .isEqualTo(Errors.NONE);
+    cluster.append("timed", 0, 1);
+
+    List<ByteBuffer> replicas = cluster.bytesOfReplicas("timed", 3);
+    assertThat(replicas).hasSize(3).containsOnly(replicas.getFirst());
+    List<Long> times = new ArrayList<>();
+    List<TimestampType> types = new ArrayList<>();
+    for (var batch : MemoryRecords.readableRecords(replicas.getFirst()).batches()) {
+      batch.ensureValid();
+      types.add(batch.timestampType());
+      batch.forEach(record -> times.add(record.timestamp()));
+    }
+    assertThat(types).containsExactly(TimestampType.LOG_APPEND_TIME, TimestampType.CREATE_TIME);
+    assertThat(times.getFirst()).isBetween(beforeMs, cluster.guardedMs());
+    assertThat(times).containsExactly(times.getFirst(), times.getFirst(), 1L);
+  }
+
+  @Test
+  void aCompactedTopicIsCompactedNoMore() {
+    createTopic("table", "cleanup.policy=compact");
+
+    assertThat(change("table", false, SET, "cleanup.policy", "delete")).isEqualTo(Errors.NONE);
+
+    assertThat(config("table").cleanupPolicy()).isEqualTo(CleanupPolicy.DELETE);
+    cluster.append("table", 0, 1); // without a key
+  }
+
+  @Test
+  void everyVersionReplacesAllSettings() {
+    createTopic("replaced", "segment.bytes=1048576");
+    for (int version = 0; version <= 2; version++) {
+      change("replaced", false, SET, "retention.bytes", "77");
+      var resource =
+          new AlterConfigsRequestData.AlterConfigsResource()
+              .setResourceType(TOPIC)
+              .setResourceName("replaced");
+      resource
+          .configs()
+          .add(
+              new AlterConfigsRequestData.AlterableConfig()
+                  .setName("retention.ms")
+                  .setValue("3600000"));
+      var request = new AlterConfigsRequestData();
+      request.resources().add(resource);
+      request
+          .resources()
+          .add(
+              new AlterConfigsRequestData.AlterConfigsResource()
+                  .setResourceType(BROKER)
+                  .setResourceName("1"));
+
+      var answer = cluster.ask(version, request, AlterConfigsResponseData.class);
+
+      assertThat(answer.responses())
+          .extracting(each -> Errors.forCode(each.errorCode()))
+          .containsExactly(Errors.NONE, Errors.INVALID_CONFIG);
+      assertThat(config("replaced")).isEqualTo(TopicConfig.withRetention(1));
+    }
+  }
+
+  @Test
+  void settingsOfOtherPeoplesTopicsAreNotShown() {
+    createTopic("secret");
+    var request =
+        new DescribeConfigsRequestData()
+            .setResources(
+                List.of(
+                    new DescribeConfigsResource().setResourceType(TOPIC).setResourceName("secret"),
+                    new DescribeConfigsResource().setResourceType(BROKER).setResourceName("1")));
+
+    var answer =
+        cluster.ask(1, request, DescribeConfigsResponseData.class, 1, Permissions.parse("consume:open"));
+    var none = cluster.ask(1, request, DescribeConfigsResponseData.class, 1, Permissions.NONE);
+
+    assertThat(answer.results().getFirst().errorCode())
+        .isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED.code());
+    assertThat(none.results().get(1).errorCode())
+        .isEqualTo(Errors.CLUSTER_AUTHORIZATION_FAILED.code());
+  }
+}

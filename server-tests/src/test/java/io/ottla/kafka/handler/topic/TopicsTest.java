@@ -1,0 +1,378 @@
+package io.ottla.kafka.handler.topic;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.security.authorization.Permissions;
+import io.ottla.state.metadata.CleanupPolicy;
+import io.ottla.state.metadata.Topic;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.CreatePartitionsRequestData;
+import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsAssignment;
+import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
+import org.apache.kafka.common.message.CreatePartitionsResponseData;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableReplicaAssignment;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopicConfig;
+import org.apache.kafka.common.message.CreateTopicsResponseData;
+import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicResult;
+import org.apache.kafka.common.message.DeleteTopicsRequestData;
+import org.apache.kafka.common.message.DeleteTopicsRequestData.DeleteTopicState;
+import org.apache.kafka.common.message.DeleteTopicsResponseData;
+import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
+import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData.Cursor;
+import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData.TopicRequest;
+import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class TopicsTest {
+  private static final int TIMEOUT_MS = 30_000;
+
+  private static AskedCluster cluster;
+
+  @BeforeAll
+  static void open(@TempDir Path directory) throws IOException {
+    cluster = new AskedCluster(directory);
+  }
+
+  @AfterAll
+  static void close() throws IOException {
+    cluster.close();
+  }
+
+  private static CreatableTopic topic(String name, int partitions, int replicas) {
+    return new CreatableTopic()
+        .setName(name)
+        .setNumPartitions(partitions)
+        .setReplicationFactor((short) replicas);
+  }
+
+  private static CreatableTopic with(CreatableTopic topic, String setting, String value) {
+    topic.configs().add(new CreatableTopicConfig().setName(setting).setValue(value));
+    return topic;
+  }
+
+  private static CreateTopicsResponseData create(int version, CreatableTopic... topics) {
+    return cluster.ask(version, request(topics), CreateTopicsResponseData.class);
+  }
+
+  private static CreateTopicsRequestData request(CreatableTopic... topics) {
+    var request = new CreateTopicsRequestData().setTimeoutMs(TIMEOUT_MS);
+    request.topics().addAll(List.of(topics));
+    return request;
+  }
+
+  private static Map<String, Errors> errors(CreateTopicsResponseData answer) {
+    Map<String, Errors> errors = new TreeMap<>();
+    answer.topics().forEach(each -> errors.put(each.name(), Errors.forCode(each.errorCode())));
+    return errors;
+  }
+
+  @Test
+  void aCreatedTopicHasWhatWasAskedFor() {
+    CreatableTopic asked = with(topic("made", 2, 3), "retention.ms", "7200000");
+
+    CreatableTopicResult made =
+        create(7, with(asked, "cleanup.policy", "delete, compact")).topics().find("made");
+
+    assertThat(made.errorMessage()).isNull();
+    Topic topic = cluster.topic("made").orElseThrow();
+    assertThat(made.topicId()).isEqualTo(Administration.kafkaId(topic.id()));
+    assertThat(made.numPartitions()).isEqualTo(2).isEqualTo(topic.partitions());
+    assertThat(made.replicationFactor()).isEqualTo((short) 3);
+    assertThat(topic.config().retentionHours()).isEqualTo(2);
+    assertThat(topic.config().cleanupPolicy()).isEqualTo(CleanupPolicy.COMPACT_AND_DELETE);
+    assertThat(made.configs())
+        .filteredOn(each -> each.configSource() == SettingValue.CHOSEN)
+        .extracting(each -> each.name() + "=" + each.value())
+        .containsExactly("cleanup.policy=compact,delete", "retention.ms=7200000");
+  }
+
+  @Test
+  void whatIsLeftOpenIsTheClustersChoice() {
+    create(5, topic("open", -1, -1));
+
+    assertThat(cluster.topic("open").orElseThrow().partitions()).isEqualTo(3);
+  }
+
+  @Test
+  void everyVersionSaysWhyATopicIsNotCreated() {
+    create(2, topic("taken", 1, 1));
+    for (int version = 2; version <= 7; version++) {
+
+      CreateTopicsResponseData answer =
+          create(
+              version,
+              topic("taken", 1, 1),
+              topic("not a name", 1, 1),
+              topic("__internal", 1, 1),
+              topic("no-partitions", 0, 1),
+              topic("many-replicas", 1, 4),
+              topic("twice", 1, 1),
+              topic("twice", 2, 1),
+              assigned(topic("by-hand", -1, -1), 1, 2),
+              assigned(topic("both", 1, -1), 0),
+              with(topic("unknown-setting", 1, 1), "colour", "red"),
+              with(topic("bad-value", 1, 1), "retention.ms", "soon"),
+              with(topic("too-large", 1, 1), "max.message.bytes", "10485760"));
+
+      assertThat(errors(answer))
+          .as("version " + version)
+          .containsExactlyInAnyOrderEntriesOf(
+              Map.ofEntries(
+                  Map.entry("taken", Errors.TOPIC_ALREADY_EXISTS),
+                  Map.entry("not a name", Errors.INVALID_TOPIC_EXCEPTION),
+                  Map.entry("__internal", Errors.INVALID_TOPIC_EXCEPTION),
+                  Map.entry("no-partitions", Errors.INVALID_PARTITIONS),
+                  Map.entry("many-replicas", Errors.INVALID_REPLICATION_FACTOR),
+                  Map.entry("twice", Errors.INVALID_REQUEST),
+                  Map.entry("by-hand", Errors.INVALID_REPLICA_ASSIGNMENT),
+                  Map.entry("both", Errors.INVALID_REQUEST),
+                  Map.entry("unknown-setting", Errors.INVALID_CONFIG),
+                  Map.entry("bad-value", Errors.INVALID_CONFIG),
+                  Map.entry("too-large", Errors.INVALID_CONFIG)));
+    }
+  }
+
+  private static CreatableTopic assigned(CreatableTopic topic, int... partitions) {
+    for (int partition : partitions) {
+      topic
+          .assignments()
+          .add(
+              new CreatableReplicaAssignment()
+                  .setPartitionIndex(partition)
+                  .setBrokerIds(List.of(1, 2)));
+    }
+    return topic;
+  }
+
+  @Test
+  void anAssignmentOfReplicasGivesTheNumberOfPartitions() {
+    CreatableTopicResult made =
+        create(7, assigned(topic("assigned", -1, -1), 1, 0)).topics().find("assigned");
+    var more = new CreatePartitionsRequestData().setTimeoutMs(TIMEOUT_MS);
+    var one = new CreatePartitionsAssignment().setBrokerIds(List.of(1, 2));
+    more.topics()
+        .add(
+            new CreatePartitionsTopic()
+                .setName("assigned")
+                .setCount(3)
+                .setAssignments(List.of(one)));
+    cluster.ask(3, more, CreatePartitionsResponseData.class);
+
+    assertThat(made.numPartitions()).isEqualTo(2);
+    assertThat(made.replicationFactor()).isEqualTo((short) 3);
+    assertThat(cluster.topic("assigned").orElseThrow().partitions()).isEqualTo(3);
+  }
+
+  /** One after the other, each topic would need an entry of its own. */
+  @Test
+  void theTopicsOfOneRequestAreCreatedAndDeletedTogether() {
+    String[] names = IntStream.range(0, 60).mapToObj(i -> "many-" + i).toArray(String[]::new);
+    long atFirst = cluster.dataEntries();
+
+    var made =
+        create(7, Stream.of(names).map(name -> topic(name, 1, 1)).toArray(CreatableTopic[]::new));
+    long afterCreation = cluster.dataEntries();
+    var deleted = delete(names);
+
+    assertThat(made.topics()).extracting(CreatableTopicResult::name).containsExactly(names);
+    assertThat(made.topics()).allMatch(each -> each.errorCode() == Errors.NONE.code());
+    assertThat(deleted.responses())
+        .hasSize(names.length)
+        .allMatch(each -> each.errorCode() == Errors.NONE.code());
+    assertThat(names).allMatch(name -> cluster.topic(name).isEmpty());
+    assertThat(afterCreation - atFirst).isLessThan(names.length);
+    assertThat(cluster.dataEntries() - afterCreation).isLessThan(names.length);
+  }
+
+  @Test
+  void aTrialCreatesNothing() {
+    create(7, topic("there", 1, 1));
+
+    CreateTopicsResponseData answer =
+        cluster.ask(
+            7,
+            request(topic("trial", 5, 1), topic("there", 1, 1)).setValidateOnly(true),
+            CreateTopicsResponseData.class);
+
+    assertThat(errors(answer))
+        .isEqualTo(Map.of("trial", Errors.NONE, "there", Errors.TOPIC_ALREADY_EXISTS));
+    assertThat(answer.topics().find("trial").numPartitions()).isEqualTo(5);
+    assertThat(cluster.topic("trial")).isEmpty();
+  }
+
+  @Test
+  void whoMayOnlyReadChangesNothing() {
+    Permissions reader = Permissions.parse("consume:*");
+    create(7, topic("kept", 1, 1));
+
+    var created =
+        cluster.ask(7, request(topic("new", 1, 1)), CreateTopicsResponseData.class, 1, reader);
+    var deleted =
+        cluster.ask(
+            5,
+            new DeleteTopicsRequestData().setTopicNames(List.of("kept")),
+            DeleteTopicsResponseData.class,
+            1,
+            reader);
+
+    short forbidden = Errors.TOPIC_AUTHORIZATION_FAILED.code();
+    assertThat(created.topics().find("new").errorCode()).isEqualTo(forbidden);
+    assertThat(deleted.responses().find("kept").errorCode()).isEqualTo(forbidden);
+    assertThat(cluster.topic("kept")).isPresent();
+    assertThat(cluster.topic("new")).isEmpty();
+  }
+
+  @Test
+  void everyVersionDeletesTopicsByName() {
+    for (int version = 1; version <= 6; version++) {
+      create(7, topic("gone", 1, 1));
+      List<String> names = List.of("gone", "never-there", "__consumer_offsets");
+      var request = new DeleteTopicsRequestData().setTimeoutMs(TIMEOUT_MS);
+      if (version < 6) {
+        request.setTopicNames(names);
+      } else {
+        request.setTopics(
+            names.stream().map(name -> new DeleteTopicState().setName(name)).toList());
+      }
+
+      var answer = cluster.ask(version, request, DeleteTopicsResponseData.class);
+
+      assertThat(answer.responses())
+          .as("version " + version)
+          .extracting(each -> Errors.forCode(each.errorCode()))
+          .containsExactly(
+              Errors.NONE, Errors.UNKNOWN_TOPIC_OR_PARTITION, Errors.INVALID_TOPIC_EXCEPTION);
+      assertThat(cluster.topic("gone")).isEmpty();
+    }
+  }
+
+  /**
+   * Clients ignore a leader whose epoch is lower than the one that they know of the name. The epoch
+   * is the term of the partition's data group, and only the terms of one group are in order.
+   */
+  @Test
+  void aTopicThatIsCreatedAgainHasItsPartitionsInTheSameDataGroups() {
+    create(7, topic("again", 10, 1));
+    List<Integer> before = cluster.topic("again").orElseThrow().groupOfPartition();
+    delete("again");
+
+    create(7, topic("again", 3, 1));
+    create(7, topic("between", 1, 1));
+    var more = new CreatePartitionsRequestData().setTimeoutMs(TIMEOUT_MS);
+    more.topics().add(new CreatePartitionsTopic().setName("again").setCount(10));
+    cluster.ask(3, more, CreatePartitionsResponseData.class);
+
+    assertThat(cluster.topic("again").orElseThrow().groupOfPartition()).isEqualTo(before);
+  }
+
+  private static DeleteTopicsResponseData delete(String... names) {
+    var request =
+        new DeleteTopicsRequestData().setTimeoutMs(TIMEOUT_MS).setTopicNames(List.of(names));
+    return cluster.ask(5, request, DeleteTopicsResponseData.class);
+  }
+
+  @Test
+  void topicsAreDeletedByTheirIds() {
+    Uuid id = create(7, topic("by-id", 1, 1)).topics().find("by-id").topicId();
+    var request =
+        new DeleteTopicsRequestData()
+            .setTimeoutMs(TIMEOUT_MS)
+            .setTopics(
+                List.of(
+                    new DeleteTopicState().setName(null).setTopicId(id),
+                    new DeleteTopicState().setName(null).setTopicId(new Uuid(1, 2)),
+                    new DeleteTopicState().setName("by-id").setTopicId(id)));
+
+    var answer = cluster.ask(6, request, DeleteTopicsResponseData.class);
+
+    assertThat(answer.responses())
+        .extracting(each -> each.name() + " " + Errors.forCode(each.errorCode()))
+        .containsExactly("by-id NONE", "null UNKNOWN_TOPIC_ID", "by-id INVALID_REQUEST");
+    assertThat(cluster.topic("by-id")).isEmpty();
+  }
+
+  @Test
+  void everyVersionAddsPartitions() {
+    create(7, topic("growing", 1, 1), topic("taken-by-hand", 1, 1));
+    for (int version = 0; version <= 3; version++) {
+      int wanted = version + 2;
+      var request = new CreatePartitionsRequestData().setTimeoutMs(TIMEOUT_MS);
+      request
+          .topics()
+          .addAll(
+              List.of(
+                  new CreatePartitionsTopic().setName("growing").setCount(wanted),
+                  new CreatePartitionsTopic().setName("never-there").setCount(wanted),
+                  new CreatePartitionsTopic()
+                      .setName("taken-by-hand")
+                      .setCount(3)
+                      .setAssignments(
+                          List.of(new CreatePartitionsAssignment().setBrokerIds(List.of(1))))));
+
+      var trial =
+          cluster.ask(
+              version,
+              request.duplicate().setValidateOnly(true),
+              CreatePartitionsResponseData.class);
+      int during = cluster.topic("growing").orElseThrow().partitions();
+      var made = cluster.ask(version, request, CreatePartitionsResponseData.class);
+      var again = cluster.ask(version, request, CreatePartitionsResponseData.class);
+
+      assertThat(trial).as("version " + version).isEqualTo(made);
+      assertThat(during).isEqualTo(wanted - 1);
+      assertThat(cluster.topic("growing").orElseThrow().partitions()).isEqualTo(wanted);
+      assertThat(made.results())
+          .extracting(each -> Errors.forCode(each.errorCode()))
+          .containsExactly(
+              Errors.NONE, Errors.UNKNOWN_TOPIC_OR_PARTITION, Errors.INVALID_REPLICA_ASSIGNMENT);
+      assertThat(again.results().getFirst().errorCode())
+          .isEqualTo(Errors.INVALID_PARTITIONS.code());
+    }
+  }
+
+  @Test
+  void topicsAreDescribedInPages() {
+    create(7, topic("page-a", 2, 1), topic("page-b", 3, 1));
+    var request =
+        new DescribeTopicPartitionsRequestData()
+            .setResponsePartitionLimit(3)
+            .setTopics(
+                Stream.of("page-none", "page-b", "page-a")
+                    .map(name -> new TopicRequest().setName(name))
+                    .toList());
+
+    var first = cluster.ask(0, request, DescribeTopicPartitionsResponseData.class);
+    request.setCursor(new Cursor().setTopicName("page-b").setPartitionIndex(1));
+    var second = cluster.ask(0, request, DescribeTopicPartitionsResponseData.class);
+
+    assertThat(partitions(first)).containsExactly("page-a 0", "page-a 1", "page-b 0");
+    assertThat(first.nextCursor().topicName()).isEqualTo("page-b");
+    assertThat(first.nextCursor().partitionIndex()).isEqualTo(1);
+    assertThat(partitions(second)).containsExactly("page-b 1", "page-b 2");
+    assertThat(second.topics().find("page-none").errorCode())
+        .isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
+    assertThat(second.nextCursor()).isNull();
+  }
+
+  private static List<String> partitions(DescribeTopicPartitionsResponseData answer) {
+    return answer.topics().stream()
+        .flatMap(
+            topic ->
+                topic.partitions().stream()
+                    .map(partition -> topic.name() + " " + partition.partitionIndex()))
+        .toList();
+  }
+}

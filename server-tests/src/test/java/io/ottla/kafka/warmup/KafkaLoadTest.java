@@ -1,0 +1,24 @@
+package io.ottla.kafka.warmup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+class KafkaLoadTest {
+  /** The first start of an installed server waits for the training. */
+  @Test
+  void aServerThatNeverAnswersDoesNotHoldTheTrainingUp() throws Exception {
+    try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      String address = "127.0.0.1:" + silent.getLocalPort();
+      Thread load =
+          Thread.ofPlatform()
+              .daemon()
+              .start(() -> KafkaLoad.run(address, "t", Duration.ofMillis(100)));
+
+      assertThat(load.join(Duration.ofMinutes(1))).isTrue();
+    }
+  }
+}

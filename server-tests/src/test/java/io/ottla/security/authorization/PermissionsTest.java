@@ -1,0 +1,36 @@
+package io.ottla.security.authorization;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ottla.security.authorization.Permissions.Role;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class PermissionsTest {
+  @Test
+  void aTextStandsForRightsAndTheOtherWayRound() {
+    Permissions rights = Permissions.parse("operator consume:c1/orders-*@billing  produce:orders");
+
+    assertThat(rights.role()).contains(Role.OPERATOR);
+    assertThat(rights.grants()).hasSize(2);
+    assertThat(Permissions.parse(rights.toString())).isEqualTo(rights);
+    assertThatThrownBy(() -> Permissions.parse("boss"))
+        .hasMessageContaining("a role is admin or operator");
+    assertThatThrownBy(() -> Permissions.parse("")).isInstanceOf(IllegalArgumentException.class);
+  }
+
+  @Test
+  void theRightsOfSeveralNamesAddUp() {
+    Map<String, Permissions> listed =
+        Map.of(
+            "web", Permissions.parse("produce:orders"),
+            "ops", Permissions.parse("operator"),
+            "root", Permissions.parse("admin"));
+
+    assertThat(Permissions.ofNames(List.of("web", "ops", "root", "web", "else"), listed))
+        .isEqualTo(Permissions.parse("admin produce:orders"));
+    assertThat(Permissions.ofNames(List.of("else"), listed)).isEqualTo(Permissions.NONE);
+  }
+}

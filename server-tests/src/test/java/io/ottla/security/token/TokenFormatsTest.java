@@ -1,0 +1,47 @@
+package io.ottla.security.token;
+
+import io.ottla.security.authentication.RateLimits;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.security.scram.ScramMechanism;
+import io.ottla.security.scram.ScramVerifier;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.testkit.Golden;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The bytes of the file of tokens. */
+class TokenFormatsTest {
+  @Test
+  void theFileKeepsItsBytes(@TempDir Path directory) throws Exception {
+    Token token =
+        new Token(
+            "k3F9x2ab",
+            "shop",
+            "0123456789abcdef".repeat(4),
+            Arrays.stream(ScramMechanism.values())
+                .map(mechanism -> ScramVerifier.of(mechanism, "shop", "a secret"))
+                .toList(),
+            Permissions.parse("operator produce:orders-*"),
+            new RateLimits(
+                OptionalLong.of(10),
+                OptionalLong.of(2048),
+                OptionalLong.empty(),
+                OptionalLong.of(3)),
+            Instant.parse("2026-01-01T00:00:00Z"),
+            Optional.of(Instant.parse("2027-01-01T00:00:00Z")));
+    TokenFile file = new TokenFile(new SystemDisk(), directory.resolve("tokens.json"));
+
+    file.change(_ -> List.of(token));
+
+    Golden golden = Golden.named("tokens");
+    golden.add("tokens.json", Files.readAllBytes(file.path()));
+    golden.verify();
+  }
+}

@@ -1,0 +1,182 @@
+package io.ottla.security.token;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ottla.security.authentication.Principal;
+import io.ottla.security.authorization.Grant;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.security.authorization.Permissions.Role;
+import io.ottla.security.token.Tokens.Created;
+import io.ottla.platform.disk.SystemDisk;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class TokensTest {
+  private static final Duration WITHIN = Duration.ofSeconds(1);
+
+  @TempDir Path directory;
+
+  private volatile Instant now = Instant.parse("2026-01-01T00:00:00Z");
+  private final InstantSource clock = () -> now;
+  private TokenFile file;
+  private Tokens tokens;
+
+  @BeforeEach
+  void inAnEmptyDirectory() {
+    file = new TokenFile(new SystemDisk(), directory.resolve("tokens.json"));
+    tokens = new Tokens(file, clock);
+  }
+
+  private Created create(String name) throws Exception {
+    return tokens.create(name, Permissions.of(Role.OPERATOR), Optional.empty());
+  }
+
+  @Test
+  void theFileHasEverythingButTheSecretAndIsItsOwnersOnly() throws Exception {
+    Permissions rights = Permissions.of(List.of(Grant.parse("produce:orders-*")));
+    Created created = tokens.create("web", rights, Optional.of(Duration.ofDays(30)));
+
+    assertThat(new Tokens(file, clock).list()).containsExactly(created.token());
+    String text = Files.readString(file.path());
+    assertThat(text).contains("produce:orders-*", "2026-01-31T00:00:00Z");
+    String secretPart = created.secret().reveal().substring(Secret.PREFIX.length() + 9);
+    assertThat(text).doesNotContain(secretPart);
+    assertThat(created.secret().toString()).doesNotContain(secretPart);
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file.path())))
+        .isEqualTo("rw-------");
+  }
+
+  @Test
+  void aServerAcceptsWhatIsInTheFileWithinASecond() throws Exception {
+    Created first = create("first");
+    try (TokenRegistry watch = TokenRegistry.start(file, clock)) {
+      Principal known = watch.authenticate(first.secret().reveal()).orElseThrow();
+      assertThat(known.name()).isEqualTo("first");
+
+      Created second = create("second");
+      assertThat(watch.authenticate(second.secret().reveal())).isPresent();
+      tokens.revoke("first");
+
+      Awaitility.await().atMost(WITHIN).until(() -> !watch.isValid(known));
+      assertThat(watch.authenticate(first.secret().reveal())).isEmpty();
+      assertThat(watch.authenticate(second.secret().reveal())).isPresent();
+    }
+  }
+
+  @Test
+  void aWrongSecretWithARightIdIsRefused() throws Exception {
+    String right = create("web").secret().reveal();
+    String wrong = right.substring(0, right.length() - 1) + (right.endsWith("x") ? "y" : "x");
+    try (TokenRegistry watch = TokenRegistry.start(file, clock)) {
+      assertThat(watch.authenticate(wrong)).isEmpty();
+      assertThat(watch.authenticate("")).isEmpty();
+      assertThat(watch.authenticate(right + "\n")).isEmpty();
+      assertThat(watch.authenticate(right)).isPresent();
+    }
+  }
+
+  @Test
+  void aHashThatIsNoneMakesTheFileWrong() throws Exception {
+    String hash = create("web").token().hash();
+    Files.writeString(file.path(), Files.readString(file.path()).replace(hash, "typed by hand"));
+
+    assertThatThrownBy(() -> tokens.list())
+        .isInstanceOf(IOException.class)
+        .hasMessageContaining("hash");
+  }
+
+  @Test
+  void anExpiredTokenIsOutAndItsNameFree() throws Exception {
+    Created created = tokens.create("web", Permissions.ALL, Optional.of(Duration.ofHours(1)));
+    try (TokenRegistry watch = TokenRegistry.start(file, clock)) {
+      Principal known = watch.authenticate(created.secret().reveal()).orElseThrow();
+
+      now = now.plus(Duration.ofHours(1));
+
+      assertThat(watch.isValid(known)).isFalse();
+      assertThat(watch.authenticate(created.secret().reveal())).isEmpty();
+    }
+    assertThat(create("web").token().id()).isNotEqualTo(created.token().id());
+    assertThat(tokens.list()).hasSize(1);
+  }
+
+  @Test
+  void aLostOrDamagedFileLetsNobodyInAndLocksNobodyOut() throws Exception {
+    Created created = create("web");
+    byte[] whole = Files.readAllBytes(file.path());
+    try (TokenRegistry watch = TokenRegistry.start(file, clock)) {
+      Files.delete(file.path());
+      create("after-the-loss"); // makes a new file, without the first token
+      Awaitility.await()
+          .atMost(WITHIN)
+          .until(() -> watch.authenticate(created.secret().reveal()).isEmpty());
+
+      Files.write(file.path(), whole);
+      Awaitility.await()
+          .atMost(WITHIN)
+          .until(() -> watch.authenticate(created.secret().reveal()).isPresent());
+
+      Files.writeString(file.path(), "{\"version\":1,");
+      Awaitility.await()
+          .during(Duration.ofMillis(600))
+          .until(() -> watch.authenticate(created.secret().reveal()).isPresent());
+      assertThatThrownBy(() -> create("another"))
+          .isInstanceOf(IOException.class)
+          .hasMessageContaining("is not a file of tokens: line 1");
+      assertThat(file.path()).hasContent("{\"version\":1,");
+    }
+  }
+
+  @Test
+  void badFilesSayWhatIsWrong() throws Exception {
+    assertThatThrownBy(() -> TokenRegistry.start(file, clock)).isInstanceOf(IOException.class);
+
+    Files.writeString(file.path(), "{\"version\":9,\"tokens\":[]}");
+    assertThatThrownBy(file::read).hasMessageContaining("version 9");
+
+    Files.writeString(file.path(), "{\"version\":1,\"tokens\":[{\"name\":\"a\"}]}");
+    assertThatThrownBy(file::read).hasMessageContaining("is not a file of tokens");
+
+    Files.writeString(file.path(), "{\"version\":1,\"tokens\":[],\"more\":1}");
+    assertThatThrownBy(file::read).hasMessageContaining("more");
+  }
+
+  @Test
+  void namesAreUniqueAndWellFormed() throws Exception {
+    create("web");
+
+    assertThatThrownBy(() -> create("web")).isInstanceOf(TokenRefusedException.class);
+    assertThatThrownBy(() -> create("a b")).isInstanceOf(IllegalArgumentException.class);
+    assertThatThrownBy(() -> tokens.revoke("other")).isInstanceOf(TokenRefusedException.class);
+    assertThat(tokens.list()).hasSize(1);
+  }
+
+  @Test
+  void changesAtTheSameTimeLoseNothing() throws Exception {
+    int count = 40;
+    try (ExecutorService together = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (int i = 0; i < count; i++) {
+        String name = "token-" + i;
+        var _ =
+            together.submit(
+                () -> new Tokens(file, clock).create(name, Permissions.ALL, Optional.empty()));
+      }
+    }
+
+    assertThat(tokens.list()).hasSize(count);
+  }
+}

@@ -1,0 +1,85 @@
+package io.ottla.service.admin.verification;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.service.admin.verification.ClusterCheck.PartitionCheck;
+import io.ottla.state.partition.SegmentSource;
+import io.ottla.storage.segment.BatchPosition;
+import io.ottla.storage.segment.SegmentDigest;
+import io.ottla.storage.segment.SegmentSummary;
+import io.ottla.state.metadata.Topic;
+import io.ottla.state.metadata.TopicConfig;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/** What a comparison says of replicas whose disks fail while they are read. */
+class PartitionComparisonTest {
+  private static final Topic TOPIC =
+      new Topic(UUID.randomUUID(), "t", List.of(1), TopicConfig.withRetention(1), 0);
+  private static final SegmentSummary SEGMENT = new SegmentSummary(0, 0, 300, 0, 0, 0);
+
+  private interface Digests {
+    SegmentDigest of(SegmentSummary segment) throws IOException;
+  }
+
+  private static Optional<SegmentSource> reader(Digests digests) {
+    return Optional.of(
+        new SegmentSource() {
+          @Override
+          public Optional<ByteBuffer> batchAt(UUID topicId, int partition, BatchPosition place) {
+            throw new AssertionError("a comparison copies nothing");
+          }
+
+          @Override
+          public Optional<Layout> layout(UUID topicId, int partition) {
+            return Optional.of(new Layout("topics/t-0", 0, 30, List.of(SEGMENT)));
+          }
+
+          @Override
+          public Optional<SegmentDigest> digest(UUID topicId, int partition, SegmentSummary upTo)
+              throws IOException {
+            return Optional.of(digests.of(upTo));
+          }
+        });
+  }
+
+  private static Optional<SegmentSource> whole() {
+    return reader(segment -> new SegmentDigest("a", segment.sizeBytes(), List.of()));
+  }
+
+  private static Optional<SegmentSource> failing() {
+    return reader(
+        _ -> {
+          throw new IOException("Input/output error");
+        });
+  }
+
+  private static PartitionCheck compare(Map<Integer, Optional<SegmentSource>> readers) {
+    PartitionComparison comparison = new PartitionComparison(TOPIC, 0, readers);
+    assertThat(comparison.run(0, () -> false)).isEmpty();
+    return comparison.result();
+  }
+
+  @Test
+  void aReplicaThatCannotBeReadIsMissingAndTheOthersAreCompared() {
+    PartitionCheck check = compare(Map.of(1, whole(), 2, failing(), 3, whole()));
+
+    assertThat(check.missing()).containsExactly(2);
+    assertThat(check.comparedOffsets()).isEqualTo(30);
+    assertThat(check.differing()).isEmpty();
+  }
+
+  @Test
+  void whatNoReplicaCanReadIsNotCompared() {
+    PartitionCheck check = compare(Map.of(1, failing(), 2, failing(), 3, Optional.empty()));
+
+    assertThat(check.missing()).containsExactly(1, 2, 3);
+    assertThat(check.comparedOffsets()).isZero();
+    assertThat(check.bytes()).isZero();
+  }
+}

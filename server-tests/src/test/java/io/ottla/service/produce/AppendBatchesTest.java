@@ -1,0 +1,104 @@
+package io.ottla.service.produce;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.cluster.runtime.TestTime;
+import io.ottla.service.produce.AppendBatches.Batch;
+import io.ottla.service.produce.ProduceEvents.ProduceCounts;
+import io.ottla.state.partition.KafkaBatches;
+import io.ottla.state.partition.CommandResult;
+import io.ottla.state.partition.CommandResult.Appended;
+import io.ottla.state.partition.CommandResult.NotAppended;
+import io.ottla.state.partition.CommandResult.Reason;
+import io.ottla.state.partition.CommandResult.Repeated;
+import io.ottla.storage.record.BatchValidationResult;
+import io.ottla.state.metadata.Topic;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class AppendBatchesTest {
+  private static final Duration DAY = Duration.ofHours(24);
+
+  @TempDir private Path directory;
+  private final AtomicLong nowMs = new AtomicLong(1_800_000_000_000L);
+  private final ProduceCounts counts = new ProduceCounts();
+
+  @Test
+  void aProducerIsRememberedOverARestart() throws Exception {
+    try (TestDeployment deployment = TestDeployment.open(directory)) {
+      deployment.createCluster("c1", 3);
+      deployment.createTopic("t", 1);
+      assertThat(append(deployment, 0, 0, "a", "b")).isEqualTo(new Appended(0));
+    }
+
+    try (TestDeployment deployment = TestDeployment.open(directory)) {
+      deployment.awaitReady();
+      assertThat(append(deployment, 0, 0, "a", "b")).isEqualTo(new Repeated(0));
+      assertThat(append(deployment, 0, 2, "c")).isEqualTo(new Appended(2));
+      assertThat(reason(append(deployment, 0, 9, "z"))).isEqualTo(Reason.SEQUENCE_GAP);
+    }
+    assertThat(counts.traffic().topics().values())
+        .as("repetitions are not counted")
+        .singleElement()
+        .satisfies(topic -> assertThat(topic.events()).isEqualTo(3));
+  }
+
+  @Test
+  void aProducerIsForgottenAfterADayAndToldSo() throws Exception {
+    try (TestDeployment deployment = TestDeployment.open(new TestTime(nowMs::get), directory)) {
+      deployment.createCluster("c1", 1);
+      deployment.createTopic("t", 1);
+      Cluster cluster = deployment.deployment().all().getFirst();
+      assertThat(append(deployment, 0, 0, "a")).isEqualTo(new Appended(0));
+
+      nowMs.addAndGet(DAY.toMillis() - 1_000);
+      deployment.awaitReady();
+      cluster.upkeep().producerExpiry().sweep();
+      assertThat(append(deployment, 0, 1, "b")).isEqualTo(new Appended(1));
+
+      nowMs.addAndGet(DAY.toMillis() + 1_000);
+      TestDeployment.untilDone(
+          () -> cluster.upkeep().producerExpiry().sweep(),
+          () -> cluster.producerMemory().heldBytes() == 0);
+      assertThat(reason(append(deployment, 0, 2, "c"))).isEqualTo(Reason.PRODUCER_EXPIRED);
+      assertThat(append(deployment, 1, 0, "c")).isEqualTo(new Appended(2));
+    }
+  }
+
+  /** Sends as Kafka's producers do: again while the lead moves, as it does after a start. */
+  private CommandResult append(TestDeployment deployment, int epoch, int sequence, String... values) {
+    return Awaitility.await()
+        .atMost(Duration.ofSeconds(60))
+        .until(
+            () -> appendOnce(deployment, epoch, sequence, values),
+            outcome ->
+                !(outcome instanceof NotAppended(Reason reason, var _)
+                    && (reason == Reason.NO_LEADER || reason == Reason.TERM_CHANGED)));
+  }
+
+  private CommandResult appendOnce(TestDeployment deployment, int epoch, int sequence, String... values)
+      throws InterruptedException {
+    Cluster cluster = deployment.deployment().all().getFirst();
+    AppendBatches use = new AppendBatches(deployment.deployment(), counts);
+    Topic topic = TestDeployment.value(use.topic(cluster, "t"));
+    ByteBuffer bytes = KafkaBatches.batch(77, epoch, sequence, values);
+    BatchValidationResult.Sound sound = (BatchValidationResult.Sound) use.check(topic, bytes, true);
+    long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+    return use.begin(cluster, List.of(new Batch(topic, 0, bytes, sound)), deadlineNanos)
+        .await()
+        .getFirst();
+  }
+
+  private static Reason reason(CommandResult outcome) {
+    return ((NotAppended) outcome).reason();
+  }
+}

@@ -1,0 +1,169 @@
+package io.ottla.service.produce;
+
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.cluster.append.Accumulator;
+import io.ottla.cluster.append.AccumulatorLimits;
+import io.ottla.cluster.append.ScriptedGroup;
+import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.PartitionWaiters;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.state.partition.LeaderReplica;
+import io.ottla.state.partition.PartitionReader;
+import io.ottla.platform.time.GuardedClock;
+import io.ottla.platform.time.GuardedClock.TimeSource;
+import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
+import io.ottla.state.metadata.MetadataStateMachine;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.MetadataCodec;
+import io.ottla.state.metadata.MetadataCommand;
+import io.ottla.state.metadata.MetadataResult;
+import io.ottla.state.metadata.TopicConfig;
+import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.ReplicationGroup;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * A cluster of two scripted data groups; partition p of its first topic is in group 1 + p mod 2.
+ */
+final class ScriptedCluster implements ServingCluster, TopicDirectory, AutoCloseable {
+  final ScriptedGroup first = new ScriptedGroup();
+  final ScriptedGroup second = new ScriptedGroup();
+  private final MetadataStateMachine metadata = new MetadataStateMachine(_ -> {});
+  private final List<ScriptedDataGroup> groups =
+      List.of(new ScriptedDataGroup(1, first), new ScriptedDataGroup(2, second));
+  private final PartitionWaiters waiters = new PartitionWaiters();
+  private final GuardedClock clock =
+      GuardedClock.start(TimeSource.of(InstantSource.system()), Optional.empty());
+  private long index;
+
+  /** Runs after an attempt of a publish, if another one may follow. */
+  volatile Runnable betweenAttempts = () -> {};
+
+  private record ScriptedDataGroup(
+      int number, ReplicationGroup replication, Accumulator accumulator) implements DataGroup {
+    ScriptedDataGroup(int number, ReplicationGroup replication) {
+      this(number, replication, Accumulator.start(replication, AccumulatorLimits.production()));
+    }
+
+    @Override
+    public Optional<PartitionReader> leaderReader() {
+      return Optional.empty();
+    }
+
+    @Override
+    public Optional<PartitionReader> mostRecentReader() {
+      return Optional.empty();
+    }
+
+    @Override
+    public Optional<LeaderReplica> ledHere() {
+      return Optional.empty();
+    }
+  }
+
+  ScriptedCluster() {
+    List<BrokerIdentity> brokers =
+        List.of(new BrokerIdentity(1, "h", 1, 0), new BrokerIdentity(2, "h", 1, 0));
+    change(
+        new MetadataCommand.InitializeCluster(
+            new ClusterIdentity(
+                id(), 0, name(), "c1", 3, -1, new UUID(8, 8), brokers, 0, false, List.of())));
+  }
+
+  UUID createTopic(String name, int partitions, TopicConfig config) {
+    UUID id = new UUID(4, index);
+    change(new MetadataCommand.CreateTopic(id, name, partitions, config));
+    return id;
+  }
+
+  MetadataResult change(MetadataCommand command) {
+    try {
+      index++;
+      return metadata.apply(new Entry(index, 1, 0, MetadataCodec.encode(command)));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Override
+  public ServiceResult<TopicRef> topic(Optional<String> cluster, String topic) {
+    return view()
+        .topic(topic)
+        .<ServiceResult<TopicRef>>map(found -> ServiceResult.ok(new TopicRef(this, found)))
+        .orElse(ServiceResult.refused(ErrorCode.TOPIC_NOT_FOUND, "no topic " + topic));
+  }
+
+  @Override
+  public UUID id() {
+    return new UUID(9, 9);
+  }
+
+  @Override
+  public String name() {
+    return "c1";
+  }
+
+  @Override
+  public GuardedClock clock() {
+    return clock;
+  }
+
+  @Override
+  public int mostIds() {
+    return Integer.MAX_VALUE;
+  }
+
+  @Override
+  public ClusterView view() {
+    return metadata.view();
+  }
+
+  @Override
+  public boolean viewIsCurrent() {
+    return true;
+  }
+
+  @Override
+  public List<? extends DataGroup> dataGroups() {
+    return groups;
+  }
+
+  @Override
+  public PartitionWaiters waiters() {
+    return waiters;
+  }
+
+  @Override
+  public ServiceResult<MetadataResult> submit(MetadataCommand command, Duration timeout) {
+    return ServiceResult.ok(change(command));
+  }
+
+  @Override
+  public ServiceResult<ServingCluster> cluster(Optional<String> cluster) {
+    return ServiceResult.ok(this);
+  }
+
+  @Override
+  public Optional<ServingCluster> clusterOfId(long id) {
+    return Optional.of(this);
+  }
+
+  @Override
+  public List<ServingCluster> clusters() {
+    return List.of(this);
+  }
+
+  @Override
+  public void close() {
+    groups.forEach(group -> group.accumulator().close());
+  }
+}

@@ -1,0 +1,105 @@
+package io.ottla.service.queue;
+
+import static io.ottla.cluster.runtime.TestDeployment.value;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.ottla.security.authorization.Action;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.service.Services;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.cluster.append.Event;
+import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.platform.memory.MemoryBudget;
+import io.ottla.service.consumer.poll.WaitingClient;
+import io.ottla.service.produce.ProduceEvents.ProduceRequest;
+import io.ottla.service.queue.TakeEvents.LeaseScope;
+import io.ottla.service.queue.TakeEvents.TakeRequest;
+import io.ottla.service.fetch.reader.ReadLimits;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.state.metadata.Queue.QueueSettings;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class QueueMemoryTest {
+  @Test
+  void whileTheirMemoryIsFullDelaysAreRefusedAndQueuesGoOnSlowly(@TempDir Path data)
+      throws Exception {
+    BrokerSettings settings =
+        BrokerSettings.production()
+            .with(MemoryBudget.ofHeap(1L << 30).withBrokers(1).withProducers(3000, 10));
+    var config =
+        new Deployment.Config(
+            List.of(data), "127.0.0.1", 8080, new SystemDisk(), InstantSource.system(), settings);
+    try (var deployment = TestDeployment.open(config);
+        var use = Services.of(deployment.deployment(), InstantSource.system())) {
+      deployment.createCluster("c1", 1);
+      deployment.createTopic("t", 1);
+      value(publish(use, 0));
+      var alternating =
+          IntStream.range(0, 10)
+              .mapToObj(i -> new Event(0, null, null, List.of(), 1, null, 60_000L << (i % 2)));
+      assertThat(TestDeployment.refusal(publish(use, alternating.toList())).code())
+          .as("one request that would fill the memory")
+          .isEqualTo(ErrorCode.TOO_MANY_DELAYED);
+      ServedQueue hoarding = create(use, "hoarding");
+      ServedQueue other = create(use, "other");
+      int held = 0;
+
+      while (take(use, hoarding, 1) > 0) {
+        held++;
+      }
+
+      assertThat(held).isBetween(5, 10);
+      assertThat(TestDeployment.refusal(publish(use, 60_000)).code())
+          .isEqualTo(ErrorCode.TOO_MANY_DELAYED);
+      assertThat(take(use, other, 50)).isEqualTo(4);
+      value(use.queues(Permissions.ALL, Action.OPERATE).delete(hoarding));
+      await().until(() -> other.cluster().queueMemoryUsed(0) < 0.5);
+      value(publish(use, 60_000));
+      assertThat(take(use, other, 50)).isEqualTo(50);
+    }
+  }
+
+  private static ServiceResult<?> publish(Services use, long delayMs) {
+    return publish(
+        use, Collections.nCopies(100, new Event(0, null, null, List.of(), 1, null, delayMs)));
+  }
+
+  private static ServiceResult<?> publish(Services use, List<Event> events) {
+    return use.produceEvents(Permissions.ALL)
+        .produce(
+            new ProduceRequest(
+                Optional.empty(), "t", events, Duration.ofSeconds(30), Optional.empty()));
+  }
+
+  private static ServedQueue create(Services use, String name) {
+    var settings = QueueSettings.usual(QueueSettings.EARLIEST);
+    return value(
+        use.queues(Permissions.ALL, Action.OPERATE)
+            .create(Optional.empty(), name, List.of("t"), settings, Optional.empty())
+            .then(ServedQueue::whenReady));
+  }
+
+  private static int take(Services use, ServedQueue queue, int most) throws InterruptedException {
+    var request =
+        new TakeRequest(
+            Lease.random(),
+            LeaseScope.ATTEMPT,
+            Map.of(),
+            new ReadLimits(most, 1 << 20, Duration.ZERO),
+            WaitingClient.PATIENT);
+    return use.takeEvents().take(queue.current().orElseThrow(), request).events().size();
+  }
+}

@@ -1,0 +1,214 @@
+package io.ottla.state.metadata;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ottla.storage.record.Compression;
+import io.ottla.testkit.Golden;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class MetadataCodecTest {
+  private static final UUID ID = new UUID(1, 2);
+  private static final TopicConfig CONFIG =
+      new TopicConfig(0.25, 1 << 20, 4096, Compression.ZSTD, CleanupPolicy.COMPACT, 1000);
+  private static final Topic TOPIC = new Topic(ID, "liked", List.of(1, 2, 1), CONFIG, 17);
+
+  static List<MetadataCommand> commands() {
+    return List.of(
+        new MetadataCommand.InitializeCluster(Fixtures.identity(7, 3)),
+        new MetadataCommand.CreateTopic(ID, "liked", 3, CONFIG, 2),
+        new MetadataCommand.AlterTopic(ID, CONFIG, 4, 2),
+        new MetadataCommand.DeleteTopic(ID),
+        new MetadataCommand.RegisterConsumer(Optional.empty()),
+        new MetadataCommand.RegisterConsumer(Optional.of("g1 \"ü\" \uD83D\uDE00")),
+        new MetadataCommand.ForgetConsumer(1L << 40),
+        new MetadataCommand.RegisterProducer("web-1"),
+        new MetadataCommand.ExpireProducers(List.of(12L, 1L << 40)),
+        new MetadataCommand.PutTopics(List.of(TOPIC)),
+        new MetadataCommand.SkipIds(7, 9),
+        new MetadataCommand.AllocateProducerIds(100),
+        new MetadataCommand.BeginRestore(List.of()),
+        new MetadataCommand.FinishRestore(List.of(ID)),
+        new MetadataCommand.AbandonRestore(ID),
+        new MetadataCommand.ReplaceQueue("q", Optional.empty(), Optional.empty()),
+        new MetadataCommand.SplitCells(Fixtures.identity(7, 3).split(2, 200)));
+  }
+
+  @ParameterizedTest
+  @MethodSource("commands")
+  void commandComesBackAsItWas(MetadataCommand command) throws IOException {
+    ByteBuffer bytes = MetadataCodec.encode(command).asReadOnlyBuffer();
+
+    assertThat(MetadataCodec.decodeCommand(bytes)).isEqualTo(command);
+    assertThat(bytes.remaining()).as("the caller's buffer is left alone").isPositive();
+  }
+
+  @Test
+  void everyCaseIsTriedAbove() {
+    assertThat(classes(commands()))
+        .isEqualTo(Set.copyOf(Arrays.asList(MetadataCommand.class.getPermittedSubclasses())));
+  }
+
+  /** What is in a journal today must be understood by every later version. */
+  @Test
+  void bytesAreThoseOfVersionOne() throws IOException {
+    Golden golden = Golden.named("split-metadata");
+    golden.add("the entry", json(commands().getLast()));
+    golden.verify();
+    assertThat(commands().stream().limit(commands().size() - 1).map(MetadataCodecTest::json))
+        .containsExactly(
+            """
+            {"kind":"initialize_cluster","identity":{"cluster_id":"00000000-0000-0007-0000-000000000000",\
+            "number":7,"name":"c7","log_directory":"c7","default_partitions":3,"retention_hours":168.0,\
+            "offsets_topic_id":"00000000-0000-0007-0000-000000000001","brokers":[\
+            {"id":1,"host":"127.0.0.1","port":8080,"created_at_ms":100},\
+            {"id":2,"host":"127.0.0.1","port":8080,"created_at_ms":100},\
+            {"id":3,"host":"127.0.0.1","port":8080,"created_at_ms":100}],"created_at_ms":100}}\
+            """,
+            """
+            {"kind":"create_topic","id":"00000000-0000-0001-0000-000000000002","name":"liked","partitions":3,\
+            "config":{"retention_hours":0.25,"retention_bytes":1048576,"segment_bytes":4096,\
+            "compression":"zstd","cleanup_policy":"compact","max_record_bytes":1000,\
+            "timestamp_type":"create_time"},"first_group":2}\
+            """,
+            """
+            {"kind":"alter_topic","id":"00000000-0000-0001-0000-000000000002",\
+            "config":{"retention_hours":0.25,"retention_bytes":1048576,"segment_bytes":4096,\
+            "compression":"zstd","cleanup_policy":"compact","max_record_bytes":1000,\
+            "timestamp_type":"create_time"},"partitions":4,"first_group":2}\
+            """,
+            "{\"kind\":\"delete_topic\",\"id\":\"00000000-0000-0001-0000-000000000002\"}",
+            "{\"kind\":\"register_consumer\",\"group\":null}",
+            "{\"kind\":\"register_consumer\",\"group\":\"g1 \\\"ü\\\" \uD83D\uDE00\"}",
+            "{\"kind\":\"forget_consumer\",\"id\":1099511627776}",
+            "{\"kind\":\"register_producer\",\"name\":\"web-1\"}",
+            "{\"kind\":\"expire_producers\",\"ids\":[12,1099511627776]}",
+            """
+            {"kind":"put_topics","topics":[{"id":"00000000-0000-0001-0000-000000000002","name":"liked",\
+            "group_of_partition":[1,2,1],"config":{"retention_hours":0.25,"retention_bytes":1048576,"segment_bytes":4096,\
+            "compression":"zstd","cleanup_policy":"compact","max_record_bytes":1000,"timestamp_type":"create_time"},"created_at_ms":17}]}\
+            """,
+            "{\"kind\":\"skip_ids\",\"consumers\":7,\"producers\":9}",
+            "{\"kind\":\"allocate_producer_ids\",\"count\":100}",
+            "{\"kind\":\"begin_restore\",\"topics\":[]}",
+            "{\"kind\":\"finish_restore\",\"topic_ids\":[\"00000000-0000-0001-0000-000000000002\"]}",
+            "{\"kind\":\"abandon_restore\",\"topic_id\":\"00000000-0000-0001-0000-000000000002\"}",
+            "{\"kind\":\"replace_queue\",\"name\":\"q\",\"before\":null,\"after\":null}");
+  }
+
+  /** The texts of settings are on disk, whatever their constants are called. */
+  @Test
+  void settingsAreWrittenAsKafkaWritesThem() {
+    assertThat(Arrays.stream(Compression.values()).map(one -> settings(one, CleanupPolicy.DELETE)))
+        .containsExactly(
+            "\"none\",\"cleanup_policy\":\"delete\"",
+            "\"gzip\",\"cleanup_policy\":\"delete\"",
+            "\"snappy\",\"cleanup_policy\":\"delete\"",
+            "\"lz4\",\"cleanup_policy\":\"delete\"",
+            "\"zstd\",\"cleanup_policy\":\"delete\"");
+    assertThat(Arrays.stream(CleanupPolicy.values()).map(one -> settings(Compression.NONE, one)))
+        .containsExactly(
+            "\"none\",\"cleanup_policy\":\"delete\"",
+            "\"none\",\"cleanup_policy\":\"compact\"",
+            "\"none\",\"cleanup_policy\":\"compact,delete\"");
+  }
+
+  private static String settings(Compression compression, CleanupPolicy policy) {
+    TopicConfig config = new TopicConfig(1, -1, 4096, compression, policy, 1);
+    MetadataCommand command = new MetadataCommand.AlterTopic(ID, config, 1);
+    try {
+      assertThat(MetadataCodec.decodeCommand(MetadataCodec.encode(command))).isEqualTo(command);
+    } catch (IOException e) {
+      throw new AssertionError(e);
+    }
+    String json = json(command);
+    String before = "\"compression\":";
+    return json.substring(
+        json.indexOf(before) + before.length(), json.indexOf(",\"max_record_bytes\""));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"\"LZ4\"", "\"ZSTD\"", "\"lz5\"", "\"\"", "3", "\"3\"", "null"})
+  void aCompressionThatIsNotKnownIsAnIoException(String compression) {
+    MetadataCommand command = new MetadataCommand.AlterTopic(ID, CONFIG, 1);
+    String json = json(command).replace("\"zstd\"", compression);
+
+    assertThatThrownBy(() -> MetadataCodec.decodeCommand(bytes(1, json)))
+        .isInstanceOf(IOException.class);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "",
+        " ",
+        "null",
+        "[]",
+        "{}",
+        "{\"id\":1}",
+        "{\"kind\":\"format_disk\",\"id\":1}",
+        "{\"kind\":\"forget_consumer\"}",
+        "{\"kind\":\"forget_consumer\",\"id\":null}",
+        "{\"kind\":\"forget_consumer\",\"id\":1.5}",
+        "{\"kind\":\"forget_consumer\",\"id\":\"x\"}",
+        "{\"kind\":\"forget_consumer\",\"id\":1,\"id\":2}",
+        "{\"kind\":\"forget_consumer\",\"id\":1,\"more\":2}",
+        "{\"kind\":\"forget_consumer\",\"id\":1} {}",
+        "{\"kind\":\"forget_consumer\",\"id\":1",
+        "{\"kind\":\"register_producer\",\"name\":\"\"}",
+        "{\"kind\":\"register_producer\",\"name\":null}",
+        "{\"kind\":\"delete_topic\",\"id\":\"x\"}"
+      })
+  void whatIsNotUnderstoodIsAnIoException(String json) {
+    assertThatThrownBy(() -> MetadataCodec.decodeCommand(bytes(1, json)))
+        .isInstanceOf(IOException.class);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {-1, 0, 2, 123})
+  void anotherVersionIsAnIoException(int version) {
+    ByteBuffer bytes = bytes(version, "{\"kind\":\"forget_consumer\",\"id\":1}");
+
+    assertThatThrownBy(() -> MetadataCodec.decodeCommand(bytes))
+        .isInstanceOf(IOException.class)
+        .hasMessageContaining("version=" + version);
+    assertThatThrownBy(() -> MetadataCodec.decodeCommand(ByteBuffer.allocate(0)))
+        .isInstanceOf(IOException.class);
+  }
+
+  @Test
+  void everyTruncationIsAnIoException() {
+    byte[] whole = MetadataCodec.encode(commands().getFirst()).array();
+
+    for (int length = 0; length < whole.length; length++) {
+      ByteBuffer cut = ByteBuffer.wrap(whole, 0, length);
+      assertThatThrownBy(() -> MetadataCodec.decodeCommand(cut)).isInstanceOf(IOException.class);
+    }
+  }
+
+  private static Set<Class<?>> classes(List<?> values) {
+    return values.stream().map(Object::getClass).collect(Collectors.toSet());
+  }
+
+  private static String json(MetadataCommand command) {
+    byte[] bytes = MetadataCodec.encode(command).array();
+    return new String(bytes, 1, bytes.length - 1, UTF_8);
+  }
+
+  private static ByteBuffer bytes(int version, String json) {
+    byte[] utf8 = json.getBytes(UTF_8);
+    return ByteBuffer.allocate(1 + utf8.length).put((byte) version).put(utf8).flip();
+  }
+}

@@ -1,0 +1,72 @@
+package io.ottla.state.metadata;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.storage.record.Compression;
+import io.ottla.state.metadata.Queue.QueueSettings;
+import io.ottla.state.metadata.Queue.QueueSource;
+import io.ottla.replication.api.Entry;
+import io.ottla.testkit.Golden;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/**
+ * The bytes of a metadata group's checkpoint. {@link MetadataCodecTest} has those of its entries.
+ */
+class MetadataFormatsTest {
+  private static final TopicConfig CONFIG =
+      new TopicConfig(0.25, 1 << 20, 4096, Compression.ZSTD, CleanupPolicy.COMPACT, 1000);
+
+  @Test
+  void aCheckpointKeepsItsBytes() throws IOException {
+    Topic restored = new Topic(new UUID(0, 3), "restored", List.of(1), CONFIG, 17);
+    List<MetadataCommand> commands =
+        List.of(
+            new MetadataCommand.InitializeCluster(Fixtures.identity(7, 1)),
+            new MetadataCommand.CreateTopic(new UUID(0, 1), "liked", 2, CONFIG),
+            new MetadataCommand.CreateTopic(new UUID(0, 2), "deleted", 1, CONFIG),
+            new MetadataCommand.DeleteTopic(new UUID(0, 2)),
+            new MetadataCommand.BeginRestore(List.of(restored)),
+            new MetadataCommand.RegisterConsumer(Optional.of("g1")),
+            new MetadataCommand.RegisterProducer("web-1"),
+            new MetadataCommand.AllocateProducerIds(100));
+    MetadataStateMachine metadata = new MetadataStateMachine(_ -> {});
+    metadata.restore(Optional.empty());
+    long index = 0;
+    for (MetadataCommand command : commands) {
+      index++;
+      metadata.apply(new Entry(index, 1, 1_000 * index, MetadataCodec.encode(command)));
+    }
+
+    Golden golden = Golden.named("metadata-group");
+    golden.add("the state in a checkpoint", metadata.capture().state());
+    golden.verify();
+  }
+
+  @Test
+  void aQueueKeepsItsBytesAndChangesOnlyFromWhatItWas() throws IOException {
+    var sources = List.of(new QueueSource(9, "liked", new UUID(0, 1), List.of(3L, 4L)));
+    var webhook = Optional.of(new Webhook("https://shop.example", List.of("whsec_AA=="), 5));
+    var queue = new Queue(new UUID(0, 2), "q", sources, QueueSettings.usual(7), webhook);
+    var create = new MetadataCommand.ReplaceQueue("q", Optional.empty(), Optional.of(queue));
+    var stale =
+        new MetadataCommand.ReplaceQueue("q", Optional.of(queue.with(List.of())), Optional.empty());
+    MetadataStateMachine metadata = new MetadataStateMachine(_ -> {});
+    long index = 0;
+    for (MetadataCommand command :
+        List.of(new MetadataCommand.InitializeCluster(Fixtures.identity(7, 1)), create, stale)) {
+      metadata.apply(new Entry(++index, 1, 1_000, MetadataCodec.encode(command)));
+    }
+
+    metadata.restore(Optional.of(metadata.capture().state()));
+
+    assertThat(metadata.view().queues()).containsExactly(queue);
+    Golden golden = Golden.named("queue-metadata");
+    golden.add("the entry", MetadataCodec.encode(create));
+    golden.add("the state in a checkpoint", metadata.capture().state());
+    golden.verify();
+  }
+}

@@ -1,0 +1,292 @@
+package io.ottla.state.partition;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.state.producer.DedupToken;
+import io.ottla.state.producer.IdDedupToken;
+import io.ottla.state.producer.IdWindow;
+import io.ottla.state.producer.SequenceDedupToken;
+import io.ottla.state.producer.SequenceDedupToken.Mark;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
+import io.ottla.state.producer.ProducerMemory;
+import io.ottla.state.partition.DataCommand.AlterPartition;
+import io.ottla.state.partition.DataCommand.Append;
+import io.ottla.state.partition.DataCommand.AppendAt;
+import io.ottla.state.partition.DataCommand.Compact;
+import io.ottla.state.partition.DataCommand.CreatePartition;
+import io.ottla.state.partition.DataCommand.DropPartition;
+import io.ottla.state.partition.DataCommand.ExpireProducers;
+import io.ottla.state.partition.DataCommand.ForgetKafkaProducers;
+import io.ottla.state.partition.DataCommand.OfTransaction;
+import io.ottla.state.partition.DataCommand.RestorePartition;
+import io.ottla.state.partition.DataCommand.ShortenProducers;
+import io.ottla.state.partition.DataCommand.TrimFront;
+import io.ottla.state.transaction.OpenTransactions.HeldOffsets;
+import io.ottla.state.transaction.TransactionOutbox.OwedPart;
+import io.ottla.state.transaction.TransactionOutbox.PartNumber;
+import io.ottla.state.transaction.TransactionOutbox.PromisedPart;
+import io.ottla.state.transaction.TransactionCommand.ForgetIdle;
+import io.ottla.state.transaction.TransactionCommand.HoldOffsets;
+import io.ottla.state.transaction.TransactionCommand.KeepParts;
+import io.ottla.state.transaction.TransactionCommand.PartsKept;
+import io.ottla.state.transaction.TransactionCommand.PauseCommits;
+import io.ottla.state.transaction.TransactionCommand.Promise;
+import io.ottla.state.transaction.TransactionCommand.TakeStep;
+import io.ottla.state.transaction.TransactionStep;
+import io.ottla.state.transaction.TransactionStep.Enter;
+import io.ottla.state.transaction.TransactionStep.Finish;
+import io.ottla.state.transaction.TransactionStep.ForceAbort;
+import io.ottla.state.transaction.TransactionStep.JoinGroups;
+import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.state.queue.QueueCommand;
+import io.ottla.state.queue.QueueCommand.Ack;
+import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.state.queue.QueueCommand.Verdict;
+import io.ottla.state.queue.QueueCommand.Work;
+import io.ottla.state.queue.QueueTable.Delay;
+import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.group.model.TopicPartition;
+import io.ottla.storage.log.Compaction;
+import io.ottla.storage.log.KeptOffsets;
+import io.ottla.storage.record.Compression;
+import io.ottla.storage.record.Header;
+import io.ottla.storage.record.RecordBatchBuilder;
+import io.ottla.storage.segment.OpenFiles;
+import io.ottla.replication.api.Entry;
+import io.ottla.testkit.Golden;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** The bytes of a data group: its entries, the files that they make, and its checkpoint. */
+class StoreFormatsTest {
+  private static final Path BROKER = Path.of("/broker");
+  private static final UUID ORDERS = new UUID(1, 2);
+  private static final UUID PRICES = new UUID(3, 4);
+  private static final PartitionConfig RETAINED =
+      new PartitionConfig(1 << 20, 60_000, 3_600_000, 1 << 30, false);
+  private static final PartitionConfig STAMPED =
+      new PartitionConfig(1 << 20, 60_000, -1, -1, true, true, true);
+
+  /** Each entry is a second later than the one before, so each batch gets a segment. */
+  private static final PartitionConfig COMPACTED = new PartitionConfig(1 << 20, 1, -1, -1, true);
+
+  private final ForgetfulDisk disk = new ForgetfulDisk();
+
+  private static List<DataCommand> commands() {
+    KeptOffsets.Builder kept = new KeptOffsets.Builder(40);
+    kept.remove(40);
+    kept.keep(41);
+    return List.of(
+        new CreatePartition(ORDERS, "orders", 0, RETAINED),
+        new Append(ORDERS, 0, batch("plain", text("1")), Optional.empty()),
+        new Append(ORDERS, 0, KafkaBatches.batch(8, 0, 0, "a"), Optional.of(new DedupToken.OfBatch())),
+        new ForgetKafkaProducers(Long.MAX_VALUE),
+        new Append(
+            ORDERS, 0, KafkaBatches.batch(9, 1, 0, "b", "c"), Optional.of(new DedupToken.OfBatch(true))),
+        new Append(ORDERS, 0, batch("indexed", ByteBuffer.allocate(4096)), claim(3, 0)),
+        new Append(ORDERS, 0, batch("claimed", text("2")), claim(3, 1)),
+        new Append(ORDERS, 0, batch("claimed", text("3")), claim(3, 2)),
+        new ShortenProducers(Long.MAX_VALUE, 2),
+        new ExpireProducers(List.of(1L, 1L << 40)),
+        new AlterPartition(ORDERS, 0, STAMPED),
+        new Append(ORDERS, 0, batch("tombstone", null), Optional.empty()),
+        new TrimFront(ORDERS, 0, 1),
+        new RestorePartition(PRICES, "prices", 1, COMPACTED, 40),
+        new AppendAt(PRICES, 1, 40, batch("tea", text("4"))),
+        new AppendAt(PRICES, 1, 41, batch("tea", text("5"))),
+        new AppendAt(PRICES, 1, 42, batch("milk", text("6"))),
+        new Compact(PRICES, 1, new Compaction(40, 42, Compression.NONE, kept.build())),
+        new CreatePartition(PRICES, "prices", 2, COMPACTED),
+        new DropPartition(PRICES, 2));
+  }
+
+  private static List<DataCommand> commandsWithIds() {
+    var saved = new IdWindow.Snapshot(7, List.of(new IdWindow.Remembered(1, 2, 3, 4, 900)));
+    var claim = new IdDedupToken(100, List.of(new IdDedupToken.Fingerprint(5, 6, 500)));
+    return List.of(
+        new RestorePartition(ORDERS, "orders", 0, RETAINED, 5),
+        new DataCommand.RestoreIds(ORDERS, 0, 100, saved),
+        new Append(ORDERS, 0, batch("identified", text("1")), Optional.of(claim)));
+  }
+
+  @Test
+  void entriesFilesAndCheckpointKeepTheirBytes() throws IOException {
+    verify(Golden.named("data-group"), commands());
+  }
+
+  @Test
+  void idsKeepTheirBytes() throws IOException {
+    verify(Golden.named("ids"), commandsWithIds());
+  }
+
+  @Test
+  void queuesKeepTheirBytes() throws IOException {
+    verify(Golden.named("queues"), commandsWithQueues());
+  }
+
+  @Test
+  void aSplitKeepsItsBytes() throws IOException {
+    verify(Golden.named("split"), commandsWithSplit());
+  }
+
+  @Test
+  void transactionsKeepTheirBytes() throws IOException {
+    verify(Golden.named("transactions"), commandsWithTransactions());
+  }
+
+  private static List<DataCommand> commandsWithTransactions() {
+    ProducerKey producer = new ProducerKey(8, (short) 0);
+    ByteBuffer append =
+        DataEntryCodec.encode(
+            List.of(new Append(ORDERS, 0, batch("promised", text("1")), Optional.empty())));
+    PartNumber number = new PartNumber(1, 2, 3);
+    return List.of(
+        new CreatePartition(ORDERS, "orders", 0, RETAINED),
+        step(new Enter(Optional.empty(), 60_000)),
+        step(new JoinGroups(producer, new TreeSet<>(List.of(1, 2)), true)),
+        new Append(
+            ORDERS,
+            0,
+            KafkaBatches.transactional(8, 0, 0, "aborted"),
+            Optional.of(new DedupToken.OfBatch(false, 3000))),
+        new Append(
+            ORDERS,
+            0,
+            KafkaBatches.transactional(9, 0, 0, "open"),
+            Optional.of(new DedupToken.OfBatch(false, 7))),
+        step(new Finish(producer, false, true)),
+        step(new ForceAbort(1, true)),
+        OfTransaction.of(
+            new HoldOffsets(
+                new ProducerKey(9, (short) 0),
+                7,
+                new HeldOffsets(
+                    "g", new TreeSet<>(List.of(new TopicPartition(ORDERS, 0))), append))),
+        OfTransaction.of(
+            new Promise(
+                claim(3, 0).map(SequenceDedupToken.class::cast),
+                List.of(new PromisedPart(2, 3, append)))),
+        OfTransaction.of(
+            new KeepParts(
+                2, List.of(new OwedPart(number, 5, false, new PromisedPart(1, 3, append))))),
+        OfTransaction.of(new PartsKept(2, number)),
+        OfTransaction.of(new PauseCommits(20_000)),
+        OfTransaction.of(new ForgetIdle(1)));
+  }
+
+  private static DataCommand step(TransactionStep step) {
+    return OfTransaction.of(new TakeStep("t", step, OptionalLong.of(8)));
+  }
+
+  private static List<DataCommand> commandsWithSplit() {
+    return List.of(
+        new CreatePartition(ORDERS, "orders", 0, RETAINED),
+        new Append(
+            ORDERS, 0, batch("claimed", text("1")), claim(3, 0), List.of(new Delay(0, 1, 60_000))),
+        new DataCommand.SplitGroup(
+            12, new TreeMap<>(Map.of(7, List.of(new PartitionId(ORDERS, 0))))),
+        new DataCommand.DropSeeds(6));
+  }
+
+  private static List<DataCommand> commandsWithQueues() {
+    QueueKey key = new QueueKey(ORDERS, 0, 9);
+    QueueRules rules = new QueueRules(30_000, 5, false, 10_000);
+    List<Ack> acks = new ArrayList<>();
+    for (String verdict : "ACCEPT RELEASE REJECT RENEW UNDO SKIP REDRIVE DISCARD".split(" ", -1)) {
+      acks.add(new Ack(Verdict.valueOf(verdict), 7, acks.size(), acks.size() + 1L, 500, "why"));
+    }
+    ByteBuffer batch = KafkaBatches.batch(8, 0, 0, "a", "b", "c", "d", "e", "f", "g");
+    return List.of(
+        new CreatePartition(ORDERS, "orders", 0, RETAINED),
+        new Append(ORDERS, 0, batch, Optional.empty(), List.of(new Delay(6, 7, 60_000))),
+        new DataCommand.OfQueue(key, new QueueCommand.Close()),
+        new DataCommand.OfQueue(key, new QueueCommand.Open(0, false)),
+        new DataCommand.OfQueue(key, new Work(rules, 7, 10, true, List.of())),
+        new DataCommand.OfQueue(key, new Work(rules, 0, 0, false, acks)));
+  }
+
+  private void verify(Golden golden, List<DataCommand> commands) throws IOException {
+    try (DataGroupStateMachine store = open()) {
+      long index = 0;
+      for (DataCommand command : commands) {
+        ByteBuffer payload = DataEntryCodec.encode(List.of(command));
+        index++;
+        golden.add("entry " + index, payload);
+        store.apply(new Entry(index, 1 + index / 6, 1_000 * index, payload));
+      }
+      var capture = store.capture();
+      capture.force();
+      golden.add("the state in a checkpoint", capture.state());
+    }
+    for (Path partition : disk.list(BROKER.resolve("topics"))) {
+      for (Path file : disk.list(partition)) {
+        golden.add(BROKER.relativize(file).toString(), disk.readAll(file));
+      }
+    }
+
+    golden.verify();
+  }
+
+  @Test
+  void everyCommandIsAmongThem() {
+    assertThat(
+            Stream.of(
+                    commands(),
+                    commandsWithIds(),
+                    commandsWithQueues(),
+                    commandsWithSplit(),
+                    commandsWithTransactions())
+                .flatMap(List::stream)
+                .<Class<?>>map(Object::getClass))
+        .hasSameElementsAs(kinds(DataCommand.class).toList());
+  }
+
+  private static Stream<Class<?>> kinds(Class<?> type) {
+    return type.isSealed()
+        ? Arrays.stream(type.getPermittedSubclasses()).flatMap(StoreFormatsTest::kinds)
+        : Stream.of(type);
+  }
+
+  private DataGroupStateMachine open() throws IOException {
+    DataGroupStateMachine store =
+        new DataGroupStateMachine(
+            1,
+            disk,
+            PartitionDirectories.open(disk, BROKER),
+            new OpenFiles(10),
+            PartitionListener.NONE,
+            ProducerMemory.unlimited(),
+            OtherReplicas.NONE);
+    store.restore(Optional.empty());
+    return store;
+  }
+
+  private static Optional<DedupToken> claim(long producer, long sequence) {
+    Mark after = new Mark(0, 77 + sequence);
+    return Optional.of(
+        new SequenceDedupToken(ProducerKey.ofHttp(producer), sequence, Mark.START, after, 500));
+  }
+
+  private static ByteBuffer batch(String key, ByteBuffer value) {
+    RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE);
+    builder.append(500, text(key), value, List.of(new Header("h", new byte[] {'v'})));
+    return builder.build();
+  }
+
+  private static ByteBuffer text(String text) {
+    return ByteBuffer.wrap(text.getBytes(UTF_8));
+  }
+}

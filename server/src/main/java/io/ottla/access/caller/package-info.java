@@ -1,5 +1,0 @@
-/** Callers: who they are, how they show it, and what becomes of those who fail to. */
-@NullMarked
-package io.ottla.access.caller;
-
-import org.jspecify.annotations.NullMarked;

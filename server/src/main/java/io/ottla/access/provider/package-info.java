@@ -1,5 +1,0 @@
-/** Identity providers: callers who show a JSON Web Token (RFC 7519) that a provider has signed. */
-@NullMarked
-package io.ottla.access.provider;
-
-import org.jspecify.annotations.NullMarked;

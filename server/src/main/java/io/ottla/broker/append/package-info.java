@@ -1,9 +1,0 @@
-/**
- * Appends to data groups. An {@link io.ottla.broker.append.Accumulator} gathers concurrent appends
- * into rounds and tells each caller the outcome of its share. Producers, consumer groups and upkeep
- * use this package. Each accumulator has one thread of its own.
- */
-@NullMarked
-package io.ottla.broker.append;
-
-import org.jspecify.annotations.NullMarked;

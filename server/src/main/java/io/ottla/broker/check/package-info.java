@@ -1,8 +1,0 @@
-/**
- * Compares the replicas of a cluster's partitions, for {@code GET /cluster/{name}/check}. Called by
- * {@code http} on its virtual threads.
- */
-@NullMarked
-package io.ottla.broker.check;
-
-import org.jspecify.annotations.NullMarked;

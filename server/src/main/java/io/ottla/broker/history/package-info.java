@@ -1,8 +1,0 @@
-/**
- * The traffic of topics and the lags of consumer groups in the last hour, in memory. The room
- * {@code observe} measures them and answers requests from them.
- */
-@NullMarked
-package io.ottla.broker.history;
-
-import org.jspecify.annotations.NullMarked;

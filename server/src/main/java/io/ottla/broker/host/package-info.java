@@ -1,8 +1,0 @@
-/**
- * The deployment: the clusters and brokers of this process, from their start to their end. Each
- * cluster starts and ends its brokers on one thread, its life cycle.
- */
-@NullMarked
-package io.ottla.broker.host;
-
-import org.jspecify.annotations.NullMarked;

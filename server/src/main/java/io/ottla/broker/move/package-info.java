@@ -1,8 +1,0 @@
-/**
- * How a broker's directory gets to another node, with its votes: while its cluster works, or when a
- * single server becomes one of several nodes.
- */
-@NullMarked
-package io.ottla.broker.move;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,0 @@
-/**
- * The nodes of a deployment that is spread over several machines. They found the deployment
- * together, agree on its clusters, and know which of them leads. Each node has one broker of each
- * cluster.
- */
-@NullMarked
-package io.ottla.broker.node;
-
-import org.jspecify.annotations.NullMarked;

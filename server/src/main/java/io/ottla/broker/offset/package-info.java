@@ -1,8 +1,0 @@
-/**
- * Commits, describes and resets offsets, and moves the positions of consumers. Called by {@code
- * http} on its virtual threads.
- */
-@NullMarked
-package io.ottla.broker.offset;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,0 @@
-package io.ottla.broker.place;
-
-/**
- * The node on which a broker's directory counts. Immutable.
- *
- * @param since the index of the entry that gave the broker this home; 0 for its first one. It tells
- *     two stays on one node apart
- */
-public record HomeNode(int node, long since) {}

@@ -1,9 +1,0 @@
-/**
- * The view of a cluster that use cases have: its metadata, its data groups, and the readers that
- * wait for a partition to grow. The package {@code host} implements these interfaces; tests
- * implement them, too.
- */
-@NullMarked
-package io.ottla.broker.serve;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * The background tasks of a cluster. They create partitions as the metadata wants them, remove old
- * records and producers, compact logs, and search for damage. Each task has its own thread.
- */
-@NullMarked
-package io.ottla.broker.upkeep;
-
-import org.jspecify.annotations.NullMarked;

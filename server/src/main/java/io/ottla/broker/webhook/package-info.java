@@ -1,8 +1,0 @@
-/**
- * Webhooks: queues whose worker is the server. It sends their events by the Standard Webhooks
- * specification 1.0.0. Each webhook has one virtual thread, and each request another.
- */
-@NullMarked
-package io.ottla.broker.webhook;
-
-import org.jspecify.annotations.NullMarked;

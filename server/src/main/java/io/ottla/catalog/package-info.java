@@ -1,8 +1,0 @@
-/**
- * The SQL view of a cluster's state: one SQLite file per broker. It is written with a delay, and
- * the system never reads it. One thread projects to it, the cluster's catalog writer.
- */
-@NullMarked
-package io.ottla.catalog;
-
-import org.jspecify.annotations.NullMarked;

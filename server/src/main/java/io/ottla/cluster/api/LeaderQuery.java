@@ -1,0 +1,209 @@
+package io.ottla.cluster.api;
+
+import io.ottla.state.producer.IdWindow;
+import io.ottla.state.partition.LeaderReplica;
+import io.ottla.state.partition.OffsetLookup;
+import io.ottla.state.partition.PartitionConfig;
+import io.ottla.state.partition.PartitionId;
+import io.ottla.state.partition.PartitionReader;
+import io.ottla.state.partition.PartitionReplica;
+import io.ottla.state.partition.StoreTransactions;
+import io.ottla.state.transaction.OpenTransactions.FirstWrite;
+import io.ottla.state.transaction.OpenTransactions.OpenTransaction;
+import io.ottla.state.transaction.TransactionalId;
+import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.group.model.GroupTable;
+import io.ottla.storage.log.LogTransactions.TransactionRange;
+import io.ottla.storage.segment.BatchPosition;
+import io.ottla.storage.segment.SegmentDigest;
+import io.ottla.storage.segment.SegmentSummary;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/**
+ * A question to the replica that leads a data group, wherever it is. It changes nothing. Questions
+ * and answers travel as JSON. Immutable.
+ */
+public sealed interface LeaderQuery<T> {
+  T of(LeaderReplica led) throws IOException;
+
+  /** Returns whether the leader must prove first that it still leads. */
+  default boolean needsProof() {
+    return true;
+  }
+
+  /** A question of a reader, which has its proof already. */
+  sealed interface ReaderQuestion<T> extends LeaderQuery<T> {
+    @Override
+    default boolean needsProof() {
+      return false;
+    }
+  }
+
+  /** The settings of a topic's partitions in the group, by partition. */
+  record TopicConfigs(UUID topicId) implements LeaderQuery<Map<Integer, PartitionConfig>> {
+    @Override
+    public Map<Integer, PartitionConfig> of(LeaderReplica led) {
+      return led.configs().entrySet().stream()
+          .filter(each -> each.getKey().topicId().equals(topicId))
+          .collect(Collectors.toMap(each -> each.getKey().partition(), Map.Entry::getValue));
+    }
+  }
+
+  /**
+   * The answers of some partitions of a queue, in their order; empty where the queue is not open.
+   */
+  record AboutQueue<A>(
+      List<QueueKey> keys, QueueRules rules, long clockMs, QueueQuery<A> question)
+      implements LeaderQuery<List<Optional<A>>> {
+    @Override
+    public List<Optional<A>> of(LeaderReplica led) {
+      return keys.stream().map(key -> led.lookAtQueue(key, rules, clockMs, question::of)).toList();
+    }
+
+    @Override
+    public boolean needsProof() {
+      return !question.isHint();
+    }
+  }
+
+  /**
+   * The transactions of a data group.
+   *
+   * @param coordinated the ids with an open transaction whose home it is
+   * @param writes where open transactions begin in its partitions, by producer id
+   */
+  record TransactionReport(
+      boolean isUsed,
+      long owedBytes,
+      List<TransactionalId> coordinated,
+      Map<Long, List<FirstWrite>> writes) {}
+
+  record ReportTransactions(boolean needsProof) implements LeaderQuery<TransactionReport> {
+    @Override
+    public TransactionReport of(LeaderReplica led) {
+      StoreTransactions all = led.transactions();
+      return new TransactionReport(
+          all.isUsed(),
+          all.promises().owedBytes(),
+          all.table().withOpen(),
+          all.open().all().stream()
+              .collect(
+                  Collectors.toMap(one -> one.producer().producerId(), OpenTransaction::writes)));
+    }
+  }
+
+  /**
+   * Batches as a backup wants them: neither aborted transactions nor these have records. Empty if
+   * the offset is not there.
+   */
+  record BatchesWithout(PartitionId id, long offset, int maxBytes, List<TransactionRange> undecided)
+      implements ReaderQuestion<Optional<ByteBuffer>> {
+    @Override
+    public Optional<ByteBuffer> of(LeaderReplica led) throws IOException {
+      PartitionReplica replica = led.partition(id.topicId(), id.partition()).orElse(null);
+      return replica == null ? Optional.empty() : replica.readWithout(undecided, offset, maxBytes);
+    }
+  }
+
+  record HasPartitions() implements LeaderQuery<Boolean> {
+    @Override
+    public Boolean of(LeaderReplica led) {
+      return led.partitions().iterator().hasNext();
+    }
+  }
+
+  record ConsumerGroups() implements LeaderQuery<GroupTable> {
+    @Override
+    public GroupTable of(LeaderReplica led) {
+      return led.groups();
+    }
+  }
+
+  record ProducersLastUsed() implements LeaderQuery<Map<Long, Long>> {
+    @Override
+    public Map<Long, Long> of(LeaderReplica led) {
+      return led.producersLastUsedMs();
+    }
+  }
+
+  record IdsBelow(PartitionId id, long endOffset)
+      implements LeaderQuery<List<IdWindow.Snapshot>> {
+    @Override
+    public List<IdWindow.Snapshot> of(LeaderReplica led) {
+      return led.idsBelow(id, endOffset);
+    }
+  }
+
+  record SizeFrom(PartitionId id, long offset) implements ReaderQuestion<Long> {
+    @Override
+    public Long of(LeaderReplica led) throws IOException {
+      return led.reader().sizeBytesFrom(id.topicId(), id.partition(), offset);
+    }
+  }
+
+  record OffsetAt(PartitionId id, long timestampMs) implements ReaderQuestion<OffsetLookup> {
+    @Override
+    public OffsetLookup of(LeaderReplica led) throws IOException {
+      return led.reader().offsetForTimestamp(id.topicId(), id.partition(), timestampMs);
+    }
+  }
+
+  record LatestTime(PartitionId id) implements ReaderQuestion<OffsetLookup> {
+    @Override
+    public OffsetLookup of(LeaderReplica led) throws IOException {
+      return led.reader().latestTimestamp(id.topicId(), id.partition());
+    }
+  }
+
+  record OffsetNear(PartitionId id, long timestampMs) implements ReaderQuestion<OptionalLong> {
+    @Override
+    public OptionalLong of(LeaderReplica led) throws IOException {
+      return led.reader().offsetNear(id.topicId(), id.partition(), timestampMs);
+    }
+  }
+
+  record FirstTime(PartitionId id, long offset) implements ReaderQuestion<OptionalLong> {
+    @Override
+    public OptionalLong of(LeaderReplica led) throws IOException {
+      return led.reader().firstTimestampMs(id.topicId(), id.partition(), offset);
+    }
+  }
+
+  record SegmentsOf(PartitionId id) implements ReaderQuestion<List<SegmentSummary>> {
+    @Override
+    public List<SegmentSummary> of(LeaderReplica led) {
+      return led.reader().segments(id.topicId(), id.partition());
+    }
+  }
+
+  record DamageAt(PartitionId id, long offset)
+      implements ReaderQuestion<Optional<PartitionReader.Range>> {
+    @Override
+    public Optional<PartitionReader.Range> of(LeaderReplica led) {
+      return led.reader().damageAt(id.topicId(), id.partition(), offset);
+    }
+  }
+
+  record BatchAt(PartitionId id, BatchPosition place) implements ReaderQuestion<Optional<ByteBuffer>> {
+    @Override
+    public Optional<ByteBuffer> of(LeaderReplica led) throws IOException {
+      return led.reader().batchAt(id.topicId(), id.partition(), place);
+    }
+  }
+
+  record DigestOf(PartitionId id, SegmentSummary upTo)
+      implements ReaderQuestion<Optional<SegmentDigest>> {
+    @Override
+    public Optional<SegmentDigest> of(LeaderReplica led) throws IOException {
+      return led.reader().digest(id.topicId(), id.partition(), upTo);
+    }
+  }
+}

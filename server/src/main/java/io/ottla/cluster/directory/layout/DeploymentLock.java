@@ -1,0 +1,73 @@
+package io.ottla.cluster.directory.layout;
+
+import io.ottla.platform.disk.OwnersOnly;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A lock that keeps other processes out of the data directories, with one locked file in each. One
+ * owner holds the lock until it is closed; the system releases it if the process dies.
+ */
+public final class DeploymentLock implements AutoCloseable {
+  private final List<FileChannel> channels;
+
+  private DeploymentLock(List<FileChannel> channels) {
+    this.channels = channels;
+  }
+
+  /** Thrown when another process, or another deployment of this one, uses a directory. */
+  static final class InUseException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    InUseException(Path directory) {
+      super("data directory " + directory + " is in use by another Ottla process");
+    }
+  }
+
+  /** Locks all directories or none. */
+  public static DeploymentLock acquire(List<Path> directories) throws IOException {
+    List<FileChannel> channels = new ArrayList<>();
+    try {
+      for (Path directory : directories) {
+        FileChannel channel =
+            FileChannel.open(
+                directory.resolve("deployment.lock"),
+                Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
+                OwnersOnly.file());
+        channels.add(channel);
+        if (tryLock(channel) == null) {
+          throw new InUseException(directory);
+        }
+      }
+      return new DeploymentLock(channels);
+    } catch (IOException e) {
+      for (FileChannel channel : channels) {
+        channel.close();
+      }
+      throw e;
+    }
+  }
+
+  private static @Nullable FileLock tryLock(FileChannel channel) throws IOException {
+    try {
+      return channel.tryLock();
+    } catch (OverlappingFileLockException e) {
+      return null;
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    for (FileChannel channel : channels) {
+      channel.close();
+    }
+  }
+}

@@ -1,0 +1,98 @@
+package io.ottla.cluster.forwarding;
+
+import io.ottla.state.partition.CommandResult;
+import io.ottla.state.partition.PartitionId;
+import io.ottla.state.metadata.MetadataResult;
+import io.ottla.replication.rpc.Frame;
+import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The calls to the leader of a group. Each request begins with the term that the caller means, as
+ * i64.
+ */
+enum LeaderRpc {
+  /**
+   * The payload of an entry. The only call that changes anything, and so the only one that is never
+   * repeated.
+   */
+  ROUND(2),
+  /** Asks for the summaries of partitions, or for the metadata, as far as they have changed. */
+  CHANGES(3),
+  /** Reads batches. */
+  READ(4),
+  /** Asks a {@link LeaderQuery}. */
+  QUESTION(5);
+
+  /** The longest wait of a leader for its proof, and for changes. */
+  static final Duration WAIT = Duration.ofSeconds(2);
+
+  private final int kind;
+
+  LeaderRpc(int kind) {
+    this.kind = kind;
+  }
+
+  /**
+   * @param known the version of the summaries, or the index of the metadata, that the caller has
+   * @param waits whether to wait for a change. Otherwise the leader proves that it leads
+   */
+  record ChangesRequest(long known, boolean waits) {}
+
+  record ReadRequest(PartitionId id, long offset, int maxBytes) {}
+
+  /**
+   * The answer to a round. Without a failure, it was applied with one of the two kinds of results.
+   */
+  record RoundAnswer(
+      Optional<CommandResult> failure,
+      long index,
+      List<CommandResult> outcomes,
+      Optional<MetadataResult> result) {
+    static RoundAnswer of(RoundOutcome outcome) {
+      return switch (outcome) {
+        case RoundOutcome.Applied(long index, MetadataResult result) ->
+            new RoundAnswer(Optional.empty(), index, List.of(), Optional.of(result));
+        case RoundOutcome.Applied(long index, Object each) ->
+            new RoundAnswer(
+                Optional.empty(),
+                index,
+                ((List<?>) each).stream().map(CommandResult.class::cast).toList(),
+                Optional.empty());
+        case RoundOutcome.NotAppended(String reason) ->
+            failed(new CommandResult.NotAppended(CommandResult.Reason.NO_LEADER, reason));
+        case RoundOutcome.Unknown(String reason) -> failed(new CommandResult.Unknown(reason));
+      };
+    }
+
+    private static RoundAnswer failed(CommandResult failure) {
+      return new RoundAnswer(Optional.of(failure), -1, List.of(), Optional.empty());
+    }
+
+    RoundOutcome outcome() {
+      return switch (failure.orElse(CommandResult.DONE)) {
+        case CommandResult.NotAppended(_, String detail) -> new RoundOutcome.NotAppended(detail);
+        case CommandResult.Unknown(String detail) -> new RoundOutcome.Unknown(detail);
+        default -> new RoundOutcome.Applied(index, result.isPresent() ? result.get() : outcomes);
+      };
+    }
+  }
+
+  Frame request(long term, ByteBuffer body) {
+    Frame frame = Frame.allocate(kind, Long.BYTES + body.remaining());
+    frame.body().putLong(term).put(body.duplicate());
+    return frame;
+  }
+
+  static LeaderRpc of(Frame request) throws IOException {
+    return Arrays.stream(values())
+        .filter(call -> call.kind == request.kind() && request.body().remaining() > Long.BYTES)
+        .findAny()
+        .orElseThrow(() -> new IOException("no such call: kind=" + request.kind()));
+  }
+}

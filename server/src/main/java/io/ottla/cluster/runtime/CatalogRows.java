@@ -1,0 +1,184 @@
+package io.ottla.cluster.runtime;
+
+import io.ottla.cluster.api.LeaderOffsets;
+import io.ottla.cluster.directory.layout.ClusterLayout;
+import io.ottla.cluster.membership.NodeAddress;
+import io.ottla.state.partition.LeaderReplica;
+import io.ottla.state.partition.DataGroupStateMachine;
+import io.ottla.storage.catalog.BrokerRow;
+import io.ottla.storage.catalog.CatalogSnapshot;
+import io.ottla.storage.catalog.ClusterRow;
+import io.ottla.storage.catalog.ConsumerGroupRow;
+import io.ottla.storage.catalog.ConsumerRow;
+import io.ottla.storage.catalog.OffsetCommitmentRow;
+import io.ottla.storage.catalog.PartitionRow;
+import io.ottla.storage.catalog.ProducerRow;
+import io.ottla.storage.catalog.TopicRow;
+import io.ottla.state.group.decision.LogBounds;
+import io.ottla.state.group.model.CommittedOffset;
+import io.ottla.state.group.model.Group;
+import io.ottla.state.group.model.GroupHeader;
+import io.ottla.state.group.model.GroupView;
+import io.ottla.state.group.model.Member;
+import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.Topic;
+import io.ottla.state.metadata.TopicConfig;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+
+/** Converts a cluster's state to the rows of its catalog. Stateless. */
+final class CatalogRows {
+  private CatalogRows() {}
+
+  static CatalogSnapshot of(Cluster cluster) {
+    ClusterView view = cluster.view();
+    UUID clusterId = cluster.id();
+    List<TopicRow> topics = new ArrayList<>();
+    List<PartitionRow> partitions = new ArrayList<>();
+    for (Topic topic : view.topics()) {
+      topics.add(topic(clusterId, topic));
+      for (int partition = 0; partition < topic.partitions(); partition++) {
+        partitions.add(partition(cluster, topic, partition));
+      }
+    }
+    List<ConsumerGroupRow> groupRows = new ArrayList<>();
+    List<OffsetCommitmentRow> commits = new ArrayList<>();
+    for (ClusterDataGroup dataGroup : cluster.dataGroups()) {
+      Optional<GroupView> groups =
+          dataGroup.ledHere().<GroupView>map(LeaderReplica::groups).or(() -> anyGroups(dataGroup));
+      for (Group group : groups.map(GroupView::groups).orElse(List.of())) {
+        addGroup(
+            view,
+            new LeaderOffsets(cluster, one -> one.ledHere().map(LeaderReplica::reader)),
+            group,
+            groupRows,
+            commits);
+      }
+    }
+    return new CatalogSnapshot(
+        List.of(cluster(cluster.identity())),
+        cluster.brokers().stream().map(broker -> broker(cluster, broker)).toList(),
+        topics,
+        partitions,
+        view.producers().stream()
+            .map(p -> new ProducerRow(p.id(), clusterId, p.name(), p.createdAtMs()))
+            .toList(),
+        view.consumers().stream()
+            .map(c -> new ConsumerRow(c.id(), clusterId, c.group(), c.createdAtMs()))
+            .toList(),
+        groupRows,
+        commits);
+  }
+
+  private static Optional<GroupView> anyGroups(ClusterDataGroup group) {
+    return group.replicas().stream()
+        .flatMap(broker -> broker.store(group.number()).stream())
+        .<GroupView>map(DataGroupStateMachine::groups)
+        .findFirst();
+  }
+
+  private static ClusterRow cluster(ClusterIdentity identity) {
+    return new ClusterRow(
+        identity.clusterId(),
+        identity.name(),
+        identity.brokers().size(),
+        ClusterLayout.replicationFactor(identity.brokers().size()),
+        identity.logDirectory(),
+        identity.defaultPartitions(),
+        identity.retentionHours(),
+        identity.createdAtMs());
+  }
+
+  private static BrokerRow broker(Cluster cluster, Broker broker) {
+    NodeAddress address = cluster.places().addressOf(broker);
+    return new BrokerRow(
+        broker.id(),
+        cluster.id(),
+        address.host(),
+        address.port(),
+        cluster.places().stateOf(broker).name().toLowerCase(Locale.ROOT),
+        ClusterLayout.directory(cluster.identity(), broker.id()),
+        broker.identity().createdAtMs());
+  }
+
+  private static TopicRow topic(UUID clusterId, Topic topic) {
+    TopicConfig config = topic.config();
+    return new TopicRow(
+        topic.id(),
+        clusterId,
+        topic.name(),
+        topic.internal(),
+        topic.partitions(),
+        config.retentionHours(),
+        config.retentionBytes(),
+        config.segmentBytes(),
+        config.compression().text(),
+        config.cleanupPolicy().text(),
+        config.maxRecordBytes(),
+        topic.createdAtMs());
+  }
+
+  private static PartitionRow partition(Cluster cluster, Topic topic, int partition) {
+    ClusterDataGroup group = cluster.dataGroup(topic.groupOfPartition().get(partition));
+    var leadership = group.leader();
+    return new PartitionRow(
+        topic.id(),
+        partition,
+        leadership.isPresent() ? OptionalInt.of(leadership.get().brokerId()) : OptionalInt.empty(),
+        group.replicas().stream().map(Broker::id).toList(),
+        topic.createdAtMs());
+  }
+
+  private static void addGroup(
+      ClusterView view,
+      LogBounds bounds,
+      Group group,
+      List<ConsumerGroupRow> rows,
+      List<OffsetCommitmentRow> commits) {
+    Map<TopicPartition, String> owners = new TreeMap<>();
+    for (Member member : group.members().values()) {
+      member.owned().keySet().forEach(partition -> owners.put(partition, member.id()));
+    }
+    long createdAtMs = group.header().map(GroupHeader::createdAtMs).orElse(0L);
+    var known = new TreeSet<>(owners.keySet());
+    known.addAll(group.offsets().keySet());
+    for (TopicPartition partition : known) {
+      if (view.topic(partition.topicId()).isEmpty()) {
+        continue;
+      }
+      Optional<CommittedOffset> commit = group.offset(partition);
+      OptionalLong offset =
+          commit.isPresent()
+              ? OptionalLong.of(bounds.stillIs(partition, commit.get()))
+              : OptionalLong.empty();
+      rows.add(
+          new ConsumerGroupRow(
+              group.name(),
+              Optional.ofNullable(owners.get(partition)),
+              partition.topicId(),
+              partition.partition(),
+              offset,
+              createdAtMs));
+      commit.ifPresent(
+          committed ->
+              commits.add(
+                  new OffsetCommitmentRow(
+                      group.name(),
+                      partition.topicId(),
+                      partition.partition(),
+                      offset.orElseThrow(),
+                      committed.metadata(),
+                      committed.committedAtMs())));
+    }
+  }
+}

@@ -1,0 +1,684 @@
+package io.ottla.cluster.runtime;
+
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.cluster.append.Accumulator;
+import io.ottla.cluster.append.AccumulatorLimits;
+import io.ottla.cluster.forwarding.ClusterLeaders;
+import io.ottla.cluster.directory.identity.BrokerDirectories;
+import io.ottla.cluster.directory.layout.ClusterLayout;
+import io.ottla.cluster.membership.BrokerControl.BrokerAction;
+import io.ottla.cluster.membership.BrokersStatus;
+import io.ottla.cluster.membership.Nodes;
+import io.ottla.state.producer.ProducerMemory;
+import io.ottla.cluster.api.KafkaEndpoints;
+import io.ottla.cluster.api.LeaderQuery;
+import io.ottla.cluster.api.PartitionHolds;
+import io.ottla.cluster.api.PartitionWaiters;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.directory.space.Shortage;
+import io.ottla.cluster.directory.space.DiskSpaceMonitor;
+import io.ottla.cluster.directory.space.DiskSpaceMonitor.Level;
+import io.ottla.state.partition.PartitionDirectories;
+import io.ottla.state.partition.DataGroupStateMachine;
+import io.ottla.platform.time.GuardedClock;
+import io.ottla.cluster.maintenance.ScrubThrottler;
+import io.ottla.cluster.maintenance.MaintenanceTasks;
+import io.ottla.platform.disk.Descriptors;
+import io.ottla.platform.disk.Disk;
+import io.ottla.state.group.decision.GroupMemoryLimit;
+import io.ottla.state.queue.QueueTable;
+import io.ottla.storage.segment.OpenFiles;
+import io.ottla.platform.concurrent.RecurringTask;
+import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
+import io.ottla.state.metadata.MetadataStateMachine;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.MetadataCommand;
+import io.ottla.state.metadata.MetadataResult;
+import io.ottla.state.metadata.Topic;
+import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.api.ReplicationGroup;
+import io.ottla.replication.transport.ClusterNetwork;
+import io.ottla.replication.transport.RaftBrokerConfig;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * A cluster of this process, with its brokers and groups. Its threads keep them in the state that
+ * the metadata describes. Thread-safe.
+ *
+ * <h2>Threads</h2>
+ *
+ * The life-cycle thread starts, stops and crashes brokers, one step after the other. The catalog
+ * writer has a thread, and each task of the {@link MaintenanceTasks} has one.
+ */
+public final class Cluster implements ServingCluster {
+  private static final Duration INITIALIZING_LIMIT = Duration.ofSeconds(5);
+  private static final Duration PROOF_LIMIT = Duration.ofSeconds(2);
+
+  private final BrokerSettings settings;
+  private final ClusterContext context;
+  private final BrokerDirectories homes;
+
+  private final BrokerLocator places;
+
+  private final MetadataGroup metadata;
+  private final MetadataRecovery recovery;
+  private final ClusterNetwork network;
+  private final PartitionWaiters waiters = new PartitionWaiters();
+  private final PartitionHolds holds = new PartitionHolds();
+  private final ClusterClock clock;
+  private final MaintenanceTasks upkeep;
+  private final CatalogWriter catalogWriter;
+  private final BrokerLifeCycle lifeCycle;
+  private final DiskSpaceMonitor space;
+  private final BrokerMonitor brokerWatch;
+  private final RecurringTask leaderLog;
+
+  /** These three are empty in a process that is alone. */
+  private final Optional<ClusterLeaders> leaders;
+
+  private final Optional<MultiNodeBrokers> spread;
+  private final Optional<MultiNodeCluster> onNodes;
+  private volatile boolean restoredHere;
+
+  /** A split replaces this and the two lists, under the monitor, unless the cluster is closing. */
+  private volatile ClusterIdentity identity;
+
+  private volatile List<Broker> brokers;
+  private volatile List<ClusterDataGroup> dataGroups;
+  private boolean isClosing;
+
+  private Cluster(
+      ClusterIdentity identity,
+      ClusterContext context,
+      ScrubThrottler scrubPace,
+      BrokerDirectories homes,
+      ClusterNetwork network) {
+    this.identity = identity;
+    this.homes = homes;
+    this.settings = context.settings();
+    this.context = context;
+    this.clock = context.clock();
+    this.network = network;
+    this.onNodes = context.nodes().map(nodes -> new MultiNodeCluster(this, nodes));
+    this.upkeep = newUpkeep(scrubPace);
+    this.leaders =
+        context
+            .nodes()
+            .map(
+                nodes ->
+                    new ClusterLeaders(
+                        this,
+                        network,
+                        nodes,
+                        this::publish,
+                        group -> dataGroup(group).readerHere(),
+                        this::changed));
+    this.metadata = new MetadataGroup(group(0), ClusterView.empty(), view -> changed());
+    this.recovery = new MetadataRecovery(this, metadata, homes);
+    this.brokers = identity.brokers().stream().map(this::newBroker).toList();
+    this.lifeCycle = new BrokerLifeCycle(identity.name(), network, this::changed);
+    List<Broker> here = lifeCycle.brokers();
+    this.places =
+        new BrokerLocator(
+            this, here, network, context.nodes(), context.address(), homes.kafkaPort());
+    this.spread =
+        context
+            .nodes()
+            .map(nodes -> new MultiNodeBrokers(this, nodes, network, lifeCycle, context.disk()));
+    this.space =
+        new DiskSpaceMonitor(
+            context.disk(), context.reserve(), brokers.stream().map(Broker::directory).toList());
+    this.brokerWatch =
+        new BrokerMonitor(
+            identity.name(),
+            context,
+            space,
+            here,
+            new BrokerRestarter(
+                here, this::isSound, network::groups, space, Descriptors::free, System::nanoTime),
+            lifeCycle,
+            this::changed);
+    this.catalogWriter = new CatalogWriter(this, settings.catalogInterval(), context.activity());
+    this.dataGroups = network.groups().stream().skip(1).map(this::newDataGroup).toList();
+    this.leaderLog = newLeaderLog();
+  }
+
+  /**
+   * Opens a cluster whose brokers are not started yet. Its accumulators already work.
+   *
+   * @param scrubPace the pace that the scrubbers of all clusters share
+   * @param homes knows the directories of the brokers
+   */
+  static Cluster open(
+      ClusterIdentity identity, ClusterContext context, ScrubThrottler scrubPace, BrokerDirectories homes) {
+    ClusterNetwork network =
+        new ClusterNetwork(
+            identity.clusterId(), ClusterLayout.groups(identity), context.activity());
+
+    Cluster cluster = new Cluster(identity, context, scrubPace, homes, network);
+    network.groups().forEach(cluster::watchLeader);
+    return cluster;
+  }
+
+  private void watchLeader(GroupSpec spec) {
+    group(spec.number()).onLeadershipChange(this::changed);
+    context
+        .nodes()
+        .ifPresent(nodes -> network.group(spec.number()).onLeadershipChange(nodes::tell));
+  }
+
+  /**
+   * Adds the brokers and the data groups of a split, unless they are known. Their homes start them.
+   */
+  void splitInto(ClusterIdentity larger) {
+    if (larger.dataGroups() > identity.dataGroups()) {
+      homes.splitInto(larger, ClusterLayout.groups(larger));
+      extend(larger, larger.brokers().stream().map(this::newBroker).toList());
+      spread.orElseThrow().moves().nudge();
+    }
+  }
+
+  private synchronized void extend(ClusterIdentity larger, List<Broker> all) {
+    int known = brokers.size();
+    if (all.size() <= known || isClosing) {
+      return;
+    }
+    brokers = Stream.concat(brokers.stream(), all.stream().skip(known)).toList();
+    space.extend(brokers.stream().map(Broker::directory).toList());
+    for (GroupSpec spec : ClusterLayout.groups(larger).subList(known + 1, all.size() + 1)) {
+      network.add(spec);
+      leaders.orElseThrow().add(spec);
+      dataGroups = Stream.concat(dataGroups.stream(), Stream.of(newDataGroup(spec))).toList();
+      leaders.orElseThrow().serve(spec.number());
+      watchLeader(spec);
+    }
+    identity = larger;
+  }
+
+  /**
+   * Has the metadata deal the partitions among the groups of a split, if it is led here and has not
+   * done so.
+   */
+  void dealPartitions() {
+    if (view().identity().filter(known -> known.dataGroups() < identity.dataGroups()).isPresent()
+        && network.group(0).leadership().isPresent()) {
+      var _ = submit(new MetadataCommand.SplitCells(identity), INITIALIZING_LIMIT);
+    }
+  }
+
+  @Override
+  public boolean allowsTransactions() {
+    return onNodes.map(MultiNodeCluster::allowsTransactions).orElse(true);
+  }
+
+  @Override
+  public Optional<ServiceError> allowTransactions() {
+    return onNodes.flatMap(MultiNodeCluster::allowTransactions);
+  }
+
+  @Override
+  public boolean hasFinishedSplit(int size) {
+    return onNodes.filter(all -> all.hasFinishedSplit(size)).isPresent();
+  }
+
+  /** Returns a group, wherever its leader is. */
+  ReplicationGroup group(int number) {
+    return leaders.isPresent() ? leaders.get().group(number) : network.group(number);
+  }
+
+  Optional<MultiNodeBrokers> spread() {
+    return spread;
+  }
+
+  /** Takes what the other nodes say. Never blocks. */
+  void hear(Map<Integer, BrokersStatus> words) {
+    leaders.orElseThrow().hear(words);
+  }
+
+  /** The data groups that a view names are there before anybody sees it. */
+  private void publish(ClusterView view) {
+    view.identity().ifPresent(this::splitInto);
+    metadata.publish(view);
+  }
+
+  private RecurringTask newLeaderLog() {
+    LeaderChangeLogger log =
+        new LeaderChangeLogger(
+            name(),
+            network,
+            number -> number > dataGroups.size() ? Optional.empty() : group(number).leadership());
+    return new RecurringTask(
+        "leader-log-" + name(), LeaderChangeLogger.PAUSE, context.activity(), log::check);
+  }
+
+  private MaintenanceTasks newUpkeep(ScrubThrottler scrubPace) {
+    return new MaintenanceTasks(
+        this,
+        clock.clock(),
+        new MaintenanceTasks.UpkeepPace(
+            settings.retentionInterval(),
+            settings.compactionInterval(),
+            settings.tombstoneRetention(),
+            scrubPace),
+        new MaintenanceTasks.Producers(
+            context.clientMemory().producerMemory(), context.clientMemory()::hasManyProducers),
+        holds,
+        context.activity(),
+        this::stores);
+  }
+
+  private Broker newBroker(BrokerIdentity broker) {
+    return new Broker(
+        broker,
+        homes.directory(broker.id()),
+        new ContextOfBrokers(),
+        settings.maxOpenFilesPerBroker());
+  }
+
+  private ClusterDataGroup newDataGroup(GroupSpec spec) {
+    int number = spec.number();
+    return new ClusterDataGroup(
+        number,
+        network.group(number),
+        Accumulator.start(group(number), AccumulatorLimits.production()),
+        spec.memberBrokerIds().stream().map(id -> brokers.get(id - 1)).toList(),
+        leaders.map(all -> all.dataGroup(number)),
+        space);
+  }
+
+  /**
+   * Starts all brokers in parallel, and then the cluster's own threads. Brokers that cannot start
+   * have failed or wait; the others continue.
+   */
+  void start() {
+    clock.start();
+    space.look();
+    leaders.ifPresent(ClusterLeaders::start);
+    spread.ifPresentOrElse(MultiNodeBrokers::start, () -> lifeCycle.admit(brokers));
+    context.clientMemory().add(this);
+    recovery.start();
+    upkeep.start();
+    catalogWriter.start();
+    brokerWatch.start();
+    leaderLog.start(Thread.ofVirtual());
+  }
+
+  /**
+   * Gives a new cluster its identity, if its metadata is led here, and all its groups have leaders.
+   * A cluster that has partitions is not new: metadata without topics would have them all dropped.
+   */
+  void initializeIfNew() {
+    if (view().identity().isEmpty()
+        && network.group(0).leadership().isPresent()
+        && dataGroups.stream()
+            .allMatch(group -> !group.ask(new LeaderQuery.HasPartitions()).orElse(true))) {
+      var _ = submit(new MetadataCommand.InitializeCluster(identity), INITIALIZING_LIMIT);
+    }
+  }
+
+  @Override
+  public boolean isSpread() {
+    return context.nodes().isPresent();
+  }
+
+  /** Returns whether a broker runs and has space, as far as that is known here. */
+  private boolean isSound(int brokerId) {
+    return places.stateOf(brokers.get(brokerId - 1)) == BrokerState.RUNNING
+        && space.of(brokerId).level() != Level.BELOW_FLOOR;
+  }
+
+  void changed() {
+    context.activity().note();
+    upkeep.reconciler().nudge();
+    catalogWriter.nudge();
+    waiters.wakeAll();
+    leaders.ifPresent(ClusterLeaders::changed);
+  }
+
+  public ClusterIdentity identity() {
+    return identity;
+  }
+
+  public List<Broker> brokers() {
+    return brokers;
+  }
+
+  /** Returns where the brokers run. */
+  public BrokerLocator places() {
+    return places;
+  }
+
+  /** Returns the assignment of directories to brokers. */
+  public BrokerDirectories homes() {
+    return homes;
+  }
+
+  /** Returns the background tasks of the cluster. */
+  public MaintenanceTasks upkeep() {
+    return upkeep;
+  }
+
+  private List<DataGroupStateMachine> stores() {
+    return places.here().stream().flatMap(broker -> broker.stores().stream()).toList();
+  }
+
+  @Override
+  public GuardedClock clock() {
+    return clock.clock();
+  }
+
+  public ProducerMemory producerMemory() {
+    return context.clientMemory().producerMemory();
+  }
+
+  @Override
+  public double queueMemoryUsed(int moreRuns) {
+    long replicas = isSpread() ? 1 : ClusterLayout.replicationFactor(brokers.size());
+    return producerMemory().usedByQueues(replicas * moreRuns * QueueTable.RUN_BYTES);
+  }
+
+  @Override
+  public int mostIds() {
+    return producerMemory().mostIds();
+  }
+
+  /**
+   * Stops or starts a broker, on this node or another one.
+   *
+   * @return why that is not possible; empty if it is done
+   */
+  public String control(Broker broker, BrokerAction action) {
+    return places.isHere(broker)
+        ? lifeCycle.control(broker, action)
+        : places.controlElsewhere(broker, action);
+  }
+
+  @Override
+  public UUID id() {
+    return identity.clusterId();
+  }
+
+  @Override
+  public String name() {
+    return identity.name();
+  }
+
+  @Override
+  public ClusterView view() {
+    return recovery.isPending() ? ClusterView.empty() : metadata.view();
+  }
+
+  @Override
+  public boolean viewIsCurrent() {
+    return !recovery.isPending()
+        && (leaders.isEmpty() ? metadata.isCurrent() : hasView() && leaders.get().viewIsCurrent());
+  }
+
+  /**
+   * A node that was away has an old view, in which a topic may have fewer partitions. So it first
+   * needs one proof.
+   */
+  @Override
+  public boolean knows(Predicate<ClusterView> has) {
+    return ((leaders.isEmpty() || leaders.get().hasProvenView()) && has.test(view()))
+        || provesView();
+  }
+
+  @Override
+  public boolean provesView() {
+    return leaders.isEmpty() ? viewIsCurrent() : leaders.get().provesView() && hasView();
+  }
+
+  @Override
+  public boolean provesLeaders(Duration age) throws InterruptedException {
+    return !isSpread() || network.proveLeaders(System.nanoTime() - age.toNanos(), PROOF_LIMIT);
+  }
+
+  @Override
+  public boolean isAdministeredHere() {
+    return context.nodes().map(Nodes::isLeading).orElse(true);
+  }
+
+  /**
+   * Returns whether there is a view to show. Where the cluster is not led, it lags a little behind.
+   */
+  boolean hasView() {
+    return isSpread() ? view().identity().isPresent() : viewIsCurrent();
+  }
+
+  @Override
+  public List<ClusterDataGroup> dataGroups() {
+    return dataGroups;
+  }
+
+  @Override
+  public int dataGroupsHere() {
+    return Math.min(dataGroups.size(), ClusterLayout.CELL_BROKERS * places.here().size());
+  }
+
+  @Override
+  public ClusterDataGroup dataGroup(int number) {
+    return dataGroups.get(number - 1);
+  }
+
+  @Override
+  public ClusterDataGroup dataGroup(Topic topic, int partition) {
+    Topic now =
+        identity.parents() == 0
+            ? topic
+            : view().topic(topic.id()).filter(known -> known.hasPartition(partition)).orElse(topic);
+    return dataGroup(now.groupOfPartition().get(partition));
+  }
+
+  @Override
+  public int coordinators() {
+    return identity.coordinators();
+  }
+
+  @Override
+  public PartitionWaiters waiters() {
+    return waiters;
+  }
+
+  @Override
+  public Optional<KafkaEndpoints> entrances() {
+    return Optional.of(places);
+  }
+
+  @Override
+  public boolean isRestoredHere() {
+    return restoredHere;
+  }
+
+  /** Notes that a restore begins or ends in this process, which runs one at a time. */
+  public void restoredHere(boolean runs) {
+    restoredHere = runs;
+    upkeep.reconciler().nudge();
+  }
+
+  /** Returns the partitions whose records must stay for a backup. */
+  public PartitionHolds holds() {
+    return holds;
+  }
+
+  /** Holds on all other nodes what is held here, for a minute. */
+  public void shareHolds() {
+    onNodes.ifPresent(all -> all.share(holds));
+  }
+
+  /** Returns a refusal if there is no memory for so many more partitions. */
+  public Optional<ServiceError> refusalOfPartitions(int more) {
+    return context.clientMemory().refusalOfPartitions(this, more);
+  }
+
+  @Override
+  public ServiceResult<MetadataResult> submit(MetadataCommand command, Duration timeout) {
+    if (recovery.isPending()) {
+      return ServiceResult.refused(ErrorCode.NOT_READY, recovering());
+    }
+    return context
+        .clientMemory()
+        .submit(this, command, () -> metadata.submit(command, timeout))
+        .then(result -> isSpread() ? onNodes.get().shown(command, result) : ServiceResult.ok(result));
+  }
+
+  private String recovering() {
+    return "cluster %s was recovered by hand, and is served once all its groups fit together"
+        .formatted(name());
+  }
+
+  @Override
+  public GroupMemoryLimit groupRoom() {
+    return context.clientMemory();
+  }
+
+  /** Returns whether the metadata group has a leader that accepts commands. */
+  public boolean hasMetadataLeader() {
+    return metadata.leadership().isPresent();
+  }
+
+  /**
+   * Returns the reasons why the cluster is not ready: groups to which nothing can be appended. An
+   * empty list means ready.
+   */
+  public List<String> reasonsNotReady() {
+    List<String> reasons = new ArrayList<>();
+    String why = brokerWatch.whyBrokersAreAway();
+    if (metadata.leadership().isEmpty()) {
+      reasons.add("cluster " + name() + ": the metadata group has no leader" + why);
+    } else if (view().identity().isEmpty()) {
+      reasons.add(
+          recovery.isPending() ? recovering() : "cluster " + name() + " is still being created");
+    }
+    for (ClusterDataGroup group : dataGroups) {
+      group.reasonNotReady().ifPresent(r -> reasons.add("cluster " + name() + ": " + r + why));
+    }
+    if (!reasons.isEmpty()) {
+      brokers.forEach(broker -> broker.refusal().ifPresent(reasons::add));
+    }
+    return reasons;
+  }
+
+  /**
+   * Returns the reason if some group refuses large writes now because the disks of its brokers are
+   * full.
+   */
+  public Optional<String> shortage() {
+    return dataGroups.stream().flatMap(group -> group.shortage().stream()).findFirst();
+  }
+
+  /**
+   * Waits until each group is led by its preferred broker and every replica has entries, for at
+   * most {@code limit}. The cluster works before that.
+   */
+  public void awaitSpreadLeaders(Duration limit) throws InterruptedException {
+    new PreferredLeaderBarrier(network, this).await(limit);
+  }
+
+  /**
+   * Ends the cluster for good. All brokers write a last checkpoint and close, in parallel. A broker
+   * that is just starting is closed afterwards, as this step waits its turn in the life cycle.
+   */
+  void close() {
+    if (lifeCycle.hasEnded()) {
+      return;
+    }
+    synchronized (this) {
+      isClosing = true;
+    }
+    recovery.close();
+    spread.ifPresent(own -> own.moves().close());
+    brokerWatch.close();
+    leaderLog.close();
+    catalogWriter.close();
+    context.clientMemory().remove(this);
+    upkeep.close();
+    dataGroups.forEach(group -> group.accumulator().close());
+    if (!isSpread()) {
+      network.end();
+    }
+    try {
+      lifeCycle.endAll(isSpread());
+    } finally {
+      spread.ifPresent(MultiNodeBrokers::disconnect);
+      leaders.ifPresent(ClusterLeaders::close);
+      clock.close();
+    }
+  }
+
+  private final class ContextOfBrokers implements Broker.BrokerContext {
+    @Override
+    public Disk disk() {
+      return context.disk();
+    }
+
+    @Override
+    public boolean prepareHome(int brokerId) throws IOException {
+      return homes.prepare(brokerId, places.wholeElsewhere());
+    }
+
+    @Override
+    public void setAside(int brokerId, List<Path> parts) throws IOException {
+      homes.setAside(brokerId, parts);
+    }
+
+    @Override
+    public RaftBrokerConfig raftConfig(int brokerId, Path directory, boolean known) {
+      return new RaftBrokerConfig(
+          brokerId,
+          directory,
+          network,
+          context.disk(),
+          clock.clock(),
+          settings.replication(),
+          known);
+    }
+
+    @Override
+    public MetadataStateMachine newMetadata() {
+      return new MetadataStateMachine(
+          Cluster.this::publish,
+          (before, entry) -> leaders.ifPresent(all -> all.applies(before, entry)));
+    }
+
+    @Override
+    public DataGroupStateMachine newStore(int group, PartitionDirectories directories, OpenFiles files) {
+      var distant = dataGroup(group).distant().orElse(null);
+      return new DataGroupStateMachine(
+          group,
+          context.disk(),
+          directories,
+          files,
+          new StoreListener(waiters, distant, identity.offsetsTopicId(), catalogWriter),
+          context.clientMemory().producerMemory(),
+          asking -> places.besides(group, asking));
+    }
+
+    @Override
+    public Optional<Shortage> shortOf(Path directory) {
+      return space.shortOf(directory);
+    }
+
+    @Override
+    public void brokerFailed(int brokerId) {
+      lifeCycle.failed(brokers.get(brokerId - 1));
+    }
+  }
+
+  /** Returns the broker with this id. */
+  public Optional<Broker> broker(int id) {
+    return id >= 1 && id <= brokers.size() ? Optional.of(brokers.get(id - 1)) : Optional.empty();
+  }
+}

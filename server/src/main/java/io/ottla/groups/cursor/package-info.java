@@ -1,8 +1,0 @@
-/**
- * Cursors: a member's positions as a short text that clients carry. This package uses no I/O and no
- * clock.
- */
-@NullMarked
-package io.ottla.groups.cursor;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Admission: who sends a request, whether the caller may stay, and what one address may have. */
-@NullMarked
-package io.ottla.http.admission;
-
-import org.jspecify.annotations.NullMarked;

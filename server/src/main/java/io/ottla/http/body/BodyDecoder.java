@@ -1,7 +1,0 @@
-package io.ottla.http.body;
-
-/** Decodes a body as it arrives. One owner at a time. */
-interface BodyDecoder extends ByteSource, AutoCloseable {
-  @Override
-  void close();
-}

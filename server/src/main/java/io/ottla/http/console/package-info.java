@@ -1,8 +1,0 @@
-/**
- * The files of the console in a browser, from the module {@code console}. Used by the table of
- * routes.
- */
-@NullMarked
-package io.ottla.http.console;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * The handlers of {@code /events}, through which events come in and go out. Used by the table of
- * routes.
- */
-@NullMarked
-package io.ottla.http.event;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,57 @@
+package io.ottla.http.handler;
+
+import io.ottla.service.consumer.ConsumerDescription;
+import io.ottla.service.consumer.ConsumerMembership;
+import io.ottla.service.consumer.ConsumerSettings;
+import io.ottla.service.consumer.poll.PollEvents.PollResult.NamedPartition;
+import io.ottla.state.group.model.StartFrom;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A consumer with its subscription and its partitions.
+ *
+ * @param topics empty if the consumer has no subscription
+ * @param from the start position: a word, or a time in milliseconds
+ */
+record ConsumerJson(
+    long consumerId,
+    String group,
+    String cluster,
+    List<String> topics,
+    Optional<Object> from,
+    Optional<Long> sessionTimeoutMs,
+    Optional<Boolean> autoCommit,
+    boolean active,
+    int generation,
+    List<NamedPartition> assignment,
+    List<NamedPartition> revoking,
+    Instant createdAt) {
+
+  static ConsumerJson of(ConsumerDescription consumer) {
+    ConsumerMembership membership = consumer.membership();
+    Optional<ConsumerSettings> settings = consumer.settings();
+    return new ConsumerJson(
+        membership.consumerId(),
+        membership.group(),
+        consumer.cluster(),
+        settings.map(ConsumerSettings::topics).orElse(List.of()),
+        settings.map(known -> from(known.from())),
+        settings.map(ConsumerSettings::sessionTimeoutMs),
+        settings.map(ConsumerSettings::autoCommit),
+        consumer.active(),
+        membership.generation(),
+        membership.assignment(),
+        membership.revoking(),
+        Instant.ofEpochMilli(consumer.createdAtMs()));
+  }
+
+  private static Object from(StartFrom from) {
+    return switch (from) {
+      case StartFrom.Earliest() -> "earliest";
+      case StartFrom.Latest() -> "latest";
+      case StartFrom.At(long timestampMs) -> timestampMs;
+    };
+  }
+}

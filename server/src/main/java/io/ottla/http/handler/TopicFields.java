@@ -1,0 +1,109 @@
+package io.ottla.http.handler;
+
+import static java.util.stream.Collectors.joining;
+
+import io.ottla.http.codec.Fields;
+import io.ottla.http.json.InvalidJsonException;
+import io.ottla.storage.record.Compression;
+import io.ottla.state.metadata.CleanupPolicy;
+import io.ottla.state.metadata.TimestampType;
+import io.ottla.state.metadata.Topic;
+import io.ottla.state.metadata.TopicConfig;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+
+/** Reads the fields that describe clusters and topics, and checks their ranges. */
+final class TopicFields {
+  /** The names of the retention time: the contract's name, and others that people try. */
+  public static final Set<String> RETENTION =
+      Set.of("retention_policies", "retention_hours", "retention_ms");
+
+  private static final String DELETE_AND_COMPACT = "delete,compact";
+
+  private TopicFields() {}
+
+  /** Returns the number of partitions. */
+  public static OptionalInt partitions(Fields fields) throws InvalidJsonException {
+    return fields.integer("partitions", 1, Topic.MAX_PARTITIONS);
+  }
+
+  /**
+   * Returns the retention time in hours: at least a millisecond, or -1 for ever. It may have any
+   * one of the names in {@link #RETENTION}.
+   */
+  public static OptionalDouble retentionHours(Fields fields) throws InvalidJsonException {
+    String given = null;
+    for (String name : new TreeSet<>(RETENTION)) {
+      if (fields.has(name)) {
+        if (given != null) {
+          throw fields.invalid(name, "says the same as \"" + given + "\": give one of them");
+        }
+        given = name;
+      }
+    }
+    if (given == null) {
+      return OptionalDouble.empty();
+    }
+    double value = fields.number(given).orElseThrow();
+    double hours =
+        given.equals("retention_ms") && value != -1 ? value / TopicConfig.MS_PER_HOUR : value;
+    if (!TopicConfig.isRetention(hours)) {
+      throw fields.invalid(given, TopicConfig.RETENTION_RULE);
+    }
+    return OptionalDouble.of(hours);
+  }
+
+  /** Returns the number of bytes to retain: at least 1, or -1 for no bound. */
+  static OptionalLong retentionBytes(Fields fields) throws InvalidJsonException {
+    OptionalLong bytes = fields.longInteger("retention_bytes", -1, Long.MAX_VALUE);
+    if (bytes.isPresent() && bytes.getAsLong() == 0) {
+      throw fields.invalid("retention_bytes", "must be at least 1, or -1 for no bound");
+    }
+    return bytes;
+  }
+
+  static OptionalLong segmentBytes(Fields fields) throws InvalidJsonException {
+    return fields.longInteger(
+        "segment_bytes", TopicConfig.MIN_SEGMENT_BYTES, TopicConfig.MAX_SEGMENT_BYTES);
+  }
+
+  static OptionalInt maxRecordBytes(Fields fields) throws InvalidJsonException {
+    return fields.integer("max_record_bytes", 1, TopicConfig.MAX_MAX_RECORD_BYTES);
+  }
+
+  static Optional<Compression> compression(Fields fields) throws InvalidJsonException {
+    return oneOf(fields, "compression", Compression.values(), Compression::text);
+  }
+
+  static Optional<TimestampType> timestampType(Fields fields) throws InvalidJsonException {
+    return oneOf(fields, "timestamp_type", TimestampType.values(), TimestampType::text);
+  }
+
+  static Optional<CleanupPolicy> cleanupPolicy(Fields fields) throws InvalidJsonException {
+    return fields.text("cleanup_policy").equals(Optional.of(DELETE_AND_COMPACT))
+        ? Optional.of(CleanupPolicy.COMPACT_AND_DELETE)
+        : oneOf(fields, "cleanup_policy", CleanupPolicy.values(), CleanupPolicy::text);
+  }
+
+  private static <T> Optional<T> oneOf(
+      Fields fields, String name, T[] allowed, Function<T, String> text)
+      throws InvalidJsonException {
+    Optional<String> given = fields.text(name);
+    if (given.isEmpty()) {
+      return Optional.empty();
+    }
+    for (T one : allowed) {
+      if (text.apply(one).equals(given.get())) {
+        return Optional.of(one);
+      }
+    }
+    throw fields.invalid(
+        name, "must be " + Arrays.stream(allowed).map(text).sorted().collect(joining(" or ")));
+  }
+}

@@ -1,0 +1,57 @@
+package io.ottla.http.handler;
+
+import io.ottla.service.admin.TopicDescription;
+import io.ottla.service.transaction.DescribeTransactions.TransactionDescription;
+import io.ottla.http.json.JsonDocument;
+import io.ottla.state.metadata.TopicConfig;
+import java.time.Instant;
+import java.util.List;
+import java.util.UUID;
+
+/** A topic with its settings, its partitions and their replicas. */
+record TopicJson(
+    UUID topicId,
+    String name,
+    String cluster,
+    boolean internal,
+    int numPartitions,
+    Number retentionPolicies,
+    Number retentionHours,
+    long retentionMs,
+    long retentionBytes,
+    long segmentBytes,
+    String compression,
+    String cleanupPolicy,
+    int maxRecordBytes,
+    String timestampType,
+    Instant createdAt,
+    List<PartitionJson> partitions) {
+
+  static TopicJson of(TopicDescription topic) {
+    return of(topic, List.of());
+  }
+
+  static TopicJson of(TopicDescription topic, List<TransactionDescription> open) {
+    TopicConfig config = topic.config();
+    Number retentionHours = JsonDocument.number(config.retentionHours());
+    return new TopicJson(
+        topic.topicId(),
+        topic.name(),
+        topic.cluster(),
+        topic.internal(),
+        topic.partitions().size(),
+        retentionHours,
+        retentionHours,
+        config.retentionMs(),
+        config.retentionBytes(),
+        config.segmentBytes(),
+        config.compression().text(),
+        config.cleanupPolicy().text(),
+        config.maxRecordBytes(),
+        config.timestampType().text(),
+        Instant.ofEpochMilli(topic.createdAtMs()),
+        PartitionJson.withReplicas(topic).stream()
+            .map(one -> one.behind(topic.name(), open))
+            .toList());
+  }
+}

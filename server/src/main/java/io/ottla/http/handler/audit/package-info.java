@@ -1,0 +1,8 @@
+/**
+ * Who calls, and what callers have done: the routes for both, and the entries of the audit log that
+ * are in memory. The server's room adds the entries.
+ */
+@NullMarked
+package io.ottla.http.handler.audit;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,69 @@
+package io.ottla.http.handler.event;
+
+import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
+import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
+import io.ottla.service.consumer.stream.EventStream.StreamPart;
+import io.ottla.http.json.JsonBuffer;
+import io.ottla.http.problem.Problem;
+import io.ottla.http.wire.response.StreamOutput;
+
+/**
+ * Writes one event per line. If the stream fails, its last line is {@code {"error":<problem>}}.
+ * While nothing happens, an empty line comes now and then, as proxies cut silent connections.
+ */
+final class NdjsonFormat implements StreamFormat {
+  private static final byte[] SIGN_OF_LIFE = {'\n'};
+
+  private final boolean cursors;
+  private final boolean text;
+  private boolean begun;
+
+  NdjsonFormat(boolean cursors, boolean text) {
+    this.cursors = cursors;
+    this.text = text;
+  }
+
+  @Override
+  public void write(StreamPart part, StreamOutput out) {
+    boolean saysWhereItIs = cursors && part.ids().start().length > 0;
+    if (part.isEmpty() && begun && !saysWhereItIs) {
+      out.write(SIGN_OF_LIFE, 0, SIGN_OF_LIFE.length);
+    }
+    begun = true;
+    if (!part.skipped().isEmpty()) {
+      JsonBuffer line = new JsonBuffer(256);
+      ReadLines.writeSkipped(line, part.skipped());
+      out.write(line.array(), 0, line.lengthBytes());
+    }
+    if (part.beyondEnd().isPresent()) {
+      JsonBuffer line = new JsonBuffer(256);
+      ReadJson.writeBeyondEnd(line.raw("{\"beyond_end\":"), part.beyondEnd().get());
+      line.raw("}\n");
+      out.write(line.array(), 0, line.lengthBytes());
+    }
+    byte[] cursor = part.ids().start();
+    for (int i = 0; i < part.records().size(); i++) {
+      PartitionRecords records = part.records().get(i);
+      for (RecordRun run : records.runs()) {
+        EventLines lines = EventLines.of(run, records.partition(), text);
+        out.write(lines.bytes(), lines.start(run.from()), lines.end(run.to() - 1) + 1);
+      }
+      if (cursors) {
+        cursor = part.ids().after(i, records.nextOffset());
+      }
+    }
+    if (cursors && cursor.length > 0) {
+      JsonBuffer line = new JsonBuffer(cursor.length + 16);
+      ReadLines.writeCursor(line, cursor);
+      out.write(line.array(), 0, line.lengthBytes());
+    }
+  }
+
+  @Override
+  public void write(Problem problem, StreamOutput out) {
+    JsonBuffer document = problem.toJson();
+    JsonBuffer line = new JsonBuffer(document.lengthBytes() + 16);
+    line.raw("{\"error\":").raw(document.array(), 0, document.lengthBytes()).raw("}\n");
+    out.write(line.array(), 0, line.lengthBytes());
+  }
+}

@@ -1,8 +1,0 @@
-/**
- * The way of an answer to its client, in one piece or as a stream. This package also deals with
- * clients that are slow to send or to receive.
- */
-@NullMarked
-package io.ottla.http.reply;
-
-import org.jspecify.annotations.NullMarked;

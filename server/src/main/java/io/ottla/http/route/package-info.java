@@ -1,9 +1,0 @@
-/**
- * The routes: one class for each noun, with one method for each request. A method reads the
- * request, calls a use case with the caller's rights, and writes the answer. It runs on the
- * request's thread.
- */
-@NullMarked
-package io.ottla.http.route;
-
-import org.jspecify.annotations.NullMarked;

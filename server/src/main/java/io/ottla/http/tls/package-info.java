@@ -1,5 +1,0 @@
-/** TLS: the certificates of this server and of its clients, and their handshakes. */
-@NullMarked
-package io.ottla.http.tls;
-
-import org.jspecify.annotations.NullMarked;

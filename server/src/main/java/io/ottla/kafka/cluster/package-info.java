@@ -1,5 +1,0 @@
-/** Tells clients which brokers, topics and coordinators there are. */
-@NullMarked
-package io.ottla.kafka.cluster;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * Kafka's requests that read partitions: records, offsets by time, producers, and the ends of
- * leaders' epochs. Called by the threads of connections.
- */
-@NullMarked
-package io.ottla.kafka.fetch;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * Consumer groups: joining, committing, and what tools see of groups. Each class answers the
- * requests of one API.
- */
-@NullMarked
-package io.ottla.kafka.group;
-
-import org.jspecify.annotations.NullMarked;

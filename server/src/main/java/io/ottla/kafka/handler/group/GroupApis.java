@@ -1,0 +1,28 @@
+package io.ottla.kafka.handler.group;
+
+import io.ottla.kafka.request.Api;
+import java.util.List;
+import org.apache.kafka.common.protocol.ApiKeys;
+
+/** The rows of the table of APIs for consumer groups. */
+public final class GroupApis {
+  private GroupApis() {}
+
+  /** Returns the rows. */
+  public static List<Api<?>> all() {
+    return List.of(
+        Api.of(ApiKeys.JOIN_GROUP, 0, 9, Api.MEDIUM, new JoinGroup()),
+        Api.of(ApiKeys.SYNC_GROUP, 0, 5, Api.MEDIUM, new SyncGroup()),
+        Api.of(ApiKeys.HEARTBEAT, 0, 4, Api.SMALL, new Heartbeat()),
+        Api.of(ApiKeys.LEAVE_GROUP, 0, 5, Api.SMALL, new LeaveGroup()),
+        Api.of(ApiKeys.OFFSET_COMMIT, 2, 10, Api.MEDIUM, new OffsetCommit()),
+        Api.of(ApiKeys.TXN_OFFSET_COMMIT, 0, 5, Api.SMALL, new TxnOffsetCommit()),
+        Api.ofRead(ApiKeys.OFFSET_FETCH, 1, 10, new OffsetFetch()),
+        Api.ofRead(ApiKeys.DESCRIBE_GROUPS, 0, 6, new DescribeGroups()),
+        Api.ofRead(ApiKeys.LIST_GROUPS, 0, 5, new ListGroups()),
+        Api.of(ApiKeys.DELETE_GROUPS, 0, 3, Api.SMALL, new DeleteGroups()),
+        Api.of(ApiKeys.OFFSET_DELETE, 0, 0, Api.SMALL, new OffsetDelete()),
+        Api.of(ApiKeys.CONSUMER_GROUP_HEARTBEAT, 0, 1, Api.SMALL, new ConsumerGroupHeartbeat()),
+        Api.ofRead(ApiKeys.CONSUMER_GROUP_DESCRIBE, 0, 1, new ConsumerGroupDescribe()));
+  }
+}

@@ -1,0 +1,17 @@
+package io.ottla.kafka.handler.produce;
+
+import io.ottla.kafka.request.Api;
+import java.util.List;
+import org.apache.kafka.common.protocol.ApiKeys;
+
+/** The APIs that append to partitions. */
+public final class ProduceApis {
+  private ProduceApis() {}
+
+  /** Returns the rows of these APIs. */
+  public static List<Api<?>> all() {
+    return List.of(
+        Api.of(ApiKeys.PRODUCE, 3, 13, Api.LARGE, new Produce()),
+        Api.of(ApiKeys.INIT_PRODUCER_ID, 0, 5, Api.SMALL, new InitProducerId()));
+  }
+}

@@ -1,0 +1,74 @@
+package io.ottla.kafka.handler.transaction;
+
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.service.coordinator.GroupCoordinators;
+import io.ottla.state.partition.CommandResult.Ruled;
+import io.ottla.service.transaction.KafkaTransactions.WriteLeave;
+import io.ottla.state.transaction.TransactionResult;
+import io.ottla.kafka.request.ErrorCodes;
+import io.ottla.kafka.request.ListenerBroker;
+import java.util.function.Supplier;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Kafka's errors for the verdicts on transactions. Stateless. */
+public final class TransactionErrors {
+  private TransactionErrors() {}
+
+  /** Takes a step if this broker coordinates the id. */
+  public static ServiceResult<Ruled> atCoordinator(ListenerBroker seat, String id, Supplier<ServiceResult<Ruled>> step) {
+    return seat.leads(GroupCoordinators.dataGroupOf(id, seat.cluster().coordinators()))
+        ? step.get()
+        : ServiceResult.refused(ErrorCode.NO_LEADER, "another broker coordinates the id");
+  }
+
+  /**
+   * Returns the error of a step.
+   *
+   * @param knowsFenced whether the client's version has {@code PRODUCER_FENCED} (KIP-588)
+   */
+  public static Errors ofStep(ServiceResult<Ruled> answer, boolean knowsFenced) {
+    return switch (answer) {
+      case ServiceResult.Ok<Ruled>(Ruled ruled) ->
+          ruled.verdict() == TransactionResult.FENCED && knowsFenced
+              ? Errors.PRODUCER_FENCED
+              : of(ruled.verdict());
+      case ServiceResult.Refused<Ruled>(ServiceError refusal) ->
+          of(
+              refusal,
+              refusal.code() == ErrorCode.NO_LEADER
+                  ? Errors.NOT_COORDINATOR
+                  : Errors.COORDINATOR_LOAD_IN_PROGRESS);
+    };
+  }
+
+  /**
+   * Returns the error of a write of batches or offsets.
+   *
+   * @param passing the error after which clients send this kind of write again
+   */
+  public static Errors ofWrite(ServiceResult<WriteLeave> answer, Errors passing) {
+    return switch (answer) {
+      case ServiceResult.Ok<WriteLeave>(WriteLeave leave) -> of(leave.verdict());
+      case ServiceResult.Refused<WriteLeave>(ServiceError refusal) -> of(refusal, passing);
+    };
+  }
+
+  private static Errors of(ServiceError refusal, Errors passing) {
+    return refusal.code() == ErrorCode.FORBIDDEN
+        ? Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
+        : refusal.code().retriable() ? passing : ErrorCodes.of(refusal.code());
+  }
+
+  private static Errors of(TransactionResult verdict) {
+    return switch (verdict) {
+      case DONE, REPEATED -> Errors.NONE;
+      case BUSY, NEEDS_ID -> Errors.CONCURRENT_TRANSACTIONS;
+      case FENCED -> Errors.INVALID_PRODUCER_EPOCH;
+      case UNKNOWN_ID -> Errors.INVALID_PRODUCER_ID_MAPPING;
+      case NOT_OPEN, SEQUENCE_REUSED, SEQUENCE_TOO_OLD, ALREADY_COMMITTED, LEASE_LOST ->
+          Errors.INVALID_TXN_STATE;
+    };
+  }
+}

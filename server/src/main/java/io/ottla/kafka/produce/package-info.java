@@ -1,5 +1,0 @@
-/** The APIs by which Kafka's clients publish: their batches are stored as they come. */
-@NullMarked
-package io.ottla.kafka.produce;
-
-import org.jspecify.annotations.NullMarked;

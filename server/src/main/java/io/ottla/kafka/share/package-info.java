@@ -1,8 +1,0 @@
-/**
- * Kafka's share groups (KIP-932), which are queues. The handlers run on the threads of their
- * connection.
- */
-@NullMarked
-package io.ottla.kafka.share;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The APIs of Kafka's transaction coordinator, and their errors. */
-@NullMarked
-package io.ottla.kafka.transaction;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * Histograms that the code keeps of its own work. Any thread adds to them, and takes no lock. They
- * know nothing of the program that reads them.
- */
-@NullMarked
-package io.ottla.metrics;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,0 @@
-/**
- * Calls between the nodes of a deployment. Each node listens on one port ({@link
- * io.ottla.peer.PeerServer}), where any number of services answer. A caller sends one {@link
- * io.ottla.peer.Frame} and gets one back. This package never repeats a call.
- */
-@NullMarked
-package io.ottla.peer;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,247 @@
+package io.ottla.platform.disk;
+
+import io.ottla.platform.metrics.Histogram;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileSystemException;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
+import java.nio.file.OpenOption;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The machine's own file system. Thread-safe.
+ *
+ * <p>New files and directories are accessible only to their owner: files have 0600, directories
+ * 0700. A file system without such permissions applies its own.
+ */
+public final class SystemDisk implements Disk {
+  /**
+   * The most bytes to transfer at once through a heap buffer. For each thread, the JDK keeps a
+   * direct buffer of the largest size that the thread has transferred.
+   */
+  private static final int TRANSFER_BYTES = 1024 * 1024;
+
+  private static final Set<OpenOption> CREATE_OPTIONS =
+      Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW);
+
+  private final Histogram forceTimes = Histogram.ofNanos();
+
+  @Override
+  public Optional<Histogram> forceTimes() {
+    return Optional.of(forceTimes);
+  }
+
+  @Override
+  public DiskFile open(Path path, OpenMode mode) throws IOException {
+    FileChannel channel =
+        switch (mode) {
+          case READ -> FileChannel.open(path, StandardOpenOption.READ);
+          case READ_WRITE ->
+              FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
+          case CREATE -> FileChannel.open(path, CREATE_OPTIONS, OwnersOnly.file());
+        };
+    return new ChannelFile(channel, forceTimes);
+  }
+
+  @Override
+  public void rename(Path from, Path to) throws IOException {
+    Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+  }
+
+  @Override
+  public void link(Path existing, Path name) throws IOException {
+    try {
+      Files.createLink(name, existing);
+    } catch (UnsupportedOperationException | FileSystemException e) {
+      Disk.super.link(existing, name); // or fails for the same reason
+    }
+  }
+
+  @Override
+  public void delete(Path path) throws IOException {
+    Files.deleteIfExists(path);
+  }
+
+  @Override
+  public void deleteTree(Path path) throws IOException {
+    Files.walkFileTree(
+        path,
+        new SimpleFileVisitor<>() {
+          @Override
+          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
+              throws IOException {
+            Files.delete(file);
+            return FileVisitResult.CONTINUE;
+          }
+
+          @Override
+          public FileVisitResult visitFileFailed(Path file, IOException failure)
+              throws IOException {
+            if (failure instanceof NoSuchFileException) {
+              return FileVisitResult.CONTINUE;
+            }
+            throw failure;
+          }
+
+          @Override
+          public FileVisitResult postVisitDirectory(Path directory, @Nullable IOException failure)
+              throws IOException {
+            if (failure != null) {
+              throw failure;
+            }
+            Files.delete(directory);
+            return FileVisitResult.CONTINUE;
+          }
+        });
+  }
+
+  @Override
+  public void createDirectories(Path directory) throws IOException {
+    Files.createDirectories(directory, OwnersOnly.directory());
+  }
+
+  @Override
+  public void forceDirectory(Path directory) throws IOException {
+    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+      channel.force(true);
+    }
+  }
+
+  @Override
+  public List<Path> list(Path directory) throws IOException {
+    // A file is never opened for this, because closing it would release all locks of this process
+    // on it.
+    try {
+      if (!Files.readAttributes(directory, BasicFileAttributes.class).isDirectory()) {
+        throw new NotDirectoryException(directory.toString());
+      }
+    } catch (NoSuchFileException e) {
+      return List.of();
+    }
+    try (var entries = Files.list(directory)) {
+      return entries.sorted().toList();
+    } catch (NoSuchFileException e) {
+      return List.of();
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    }
+  }
+
+  @Override
+  public boolean exists(Path path) throws IOException {
+    try {
+      Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
+      return true;
+    } catch (NoSuchFileException e) {
+      return false;
+    } catch (FileSystemException e) {
+      // A path below a regular file does not exist; Java has no separate exception for this case.
+      Path parent = path.toAbsolutePath().getParent();
+      if (parent != null && Files.isRegularFile(parent)) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  @Override
+  public long sizeBytes(Path path) throws IOException {
+    return Files.size(path);
+  }
+
+  @Override
+  public byte[] readAll(Path path) throws IOException {
+    return Files.readAllBytes(path);
+  }
+
+  /**
+   * Asks by the directory's name each time, since Java's {@code FileStore} keeps the file system
+   * that was mounted at first.
+   */
+  @Override
+  public DiskSpace space(Path directory) throws IOException {
+    long totalBytes = directory.toFile().getTotalSpace();
+    if (totalBytes == 0) {
+      throw new IOException("room cannot be found out: directory=" + directory);
+    }
+    return new DiskSpace(
+        directory.toFile().getUsableSpace(),
+        totalBytes,
+        totalBytes - directory.toFile().getFreeSpace());
+  }
+
+  private record ChannelFile(FileChannel channel, Histogram forceTimes) implements DiskFile {
+    @Override
+    public int read(ByteBuffer target, long positionBytes) throws IOException {
+      int total = 0;
+      int limit = target.limit();
+      while (target.position() < limit) {
+        target.limit(Math.min(limit, target.position() + TRANSFER_BYTES));
+        int count = channel.read(target, positionBytes + total);
+        if (count < 0) {
+          break;
+        }
+        total += count;
+      }
+      target.limit(limit);
+      return total;
+    }
+
+    @Override
+    public void write(ByteBuffer source, long positionBytes) throws IOException {
+      long position = positionBytes;
+      int limit = source.limit();
+      while (source.position() < limit) {
+        if (!source.isDirect()) {
+          source.limit(Math.min(limit, source.position() + TRANSFER_BYTES));
+        }
+        position += channel.write(source, position);
+      }
+      source.limit(limit);
+    }
+
+    @Override
+    public long sizeBytes() throws IOException {
+      return channel.size();
+    }
+
+    @Override
+    public void truncate(long sizeBytes) throws IOException {
+      channel.truncate(sizeBytes);
+    }
+
+    @Override
+    public void force() throws IOException {
+      // This also forces the metadata needed to read the bytes again, but not the modification
+      // time.
+      long startNanos = System.nanoTime();
+      channel.force(false);
+      forceTimes.addSince(startNanos);
+    }
+
+    @Override
+    public void close() throws IOException {
+      channel.close();
+    }
+  }
+
+  @Override
+  public Optional<Instant> modified(Path path) throws IOException {
+    return Optional.of(Files.getLastModifiedTime(path).toInstant());
+  }
+}

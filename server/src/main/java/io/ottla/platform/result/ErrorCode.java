@@ -1,0 +1,78 @@
+package io.ottla.platform.result;
+
+/** The reasons for which a use case refuses a request. */
+public enum ErrorCode {
+  INVALID_REQUEST(false),
+  FORBIDDEN(false),
+  CLUSTER_REQUIRED(false),
+  CLUSTER_NOT_FOUND(false),
+  CLUSTER_EXISTS(false),
+  CLUSTER_DAMAGED(false),
+  LOG_DIRECTORY_IN_USE(false),
+  PORT_IN_USE(false),
+  TOO_MANY_CLUSTERS(false),
+  NOT_ENOUGH_NODES(false),
+  NODE_NOT_FOUND(false),
+  NODE_IN_USE(false),
+  BROKER_NOT_FOUND(false),
+  BROKER_FAILED(false),
+  COMPRESSION_UNAVAILABLE(false),
+  TOPIC_NOT_FOUND(false),
+  TOPIC_EXISTS(false),
+  TOPIC_COMPACTED(false),
+  INTERNAL_TOPIC(false),
+  PARTITIONS_CANNOT_SHRINK(false),
+  PARTITION_OUT_OF_RANGE(false),
+  KEY_REQUIRED(false),
+  ID_REUSED(false),
+  RECORD_TOO_LARGE(false),
+  BATCH_TOO_LARGE(false),
+  TOO_MANY_PRODUCERS(true),
+  TOO_MANY_CONSUMERS(true),
+  TOO_MANY_GROUPS(true),
+  TOO_MANY_PARTITIONS(true),
+  ASSIGNMENT_TOO_LARGE(false),
+  UNKNOWN_PRODUCER(false),
+  PRODUCER_EXPIRED(false),
+  SEQUENCE_REUSED(false),
+  SEQUENCE_TOO_OLD(false),
+  NOT_COMMITTED(true),
+  NO_LEADER(true),
+  OVERLOADED(true),
+  DISK_FULL(true),
+  OFFSET_OUT_OF_RANGE(false),
+  OFFSET_BEYOND_END(false),
+  DAMAGED_RECORD(false),
+  CONSUMER_NOT_FOUND(false),
+  GROUP_NOT_FOUND(false),
+  GROUP_ACTIVE(false),
+  GROUP_PROTOCOL(false),
+  QUEUE_NOT_FOUND(false),
+  QUEUE_EXISTS(false),
+  TOO_MANY_QUEUES(false),
+  TOO_MANY_DELAYED(true),
+  NOT_ASSIGNED(false),
+  POSITION_LOST(false),
+  /** A transaction's input is committed already, so it publishes nothing. */
+  ALREADY_COMMITTED(false),
+  /** The lease that a transaction accepts no longer holds all its events. */
+  LEASE_LOST(false),
+  /** The transactional id has no open transaction. */
+  TRANSACTION_NOT_FOUND(false),
+  POLL_SUPERSEDED(false),
+  COORDINATOR_CHANGED(true),
+  BACKUP_RUNNING(true),
+  DAMAGED_BACKUP(false),
+  NOT_READY(true);
+
+  private final boolean retriable;
+
+  ErrorCode(boolean retriable) {
+    this.retriable = retriable;
+  }
+
+  /** Returns whether the same request may succeed later. */
+  public boolean retriable() {
+    return retriable;
+  }
+}

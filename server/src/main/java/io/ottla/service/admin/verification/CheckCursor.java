@@ -1,0 +1,40 @@
+package io.ottla.service.admin.verification;
+
+import java.util.Optional;
+
+/**
+ * The position at which a comparison of replicas continues. Immutable.
+ *
+ * <pre>{@code
+ * liked/0/1000        topic, partition, base offset of the next segment
+ * }</pre>
+ */
+public record CheckCursor(String topic, int partition, long baseOffset) {
+  /** Parses a cursor; empty if the text is not a cursor. */
+  public static Optional<CheckCursor> parse(String text) {
+    String[] parts = text.split("/", -1);
+    if (parts.length != 3) {
+      return Optional.empty();
+    }
+    try {
+      int partition = Integer.parseInt(parts[1]);
+      long baseOffset = Long.parseLong(parts[2]);
+      return partition < 0 || baseOffset < 0
+          ? Optional.empty()
+          : Optional.of(new CheckCursor(parts[0], partition, baseOffset));
+    } catch (NumberFormatException e) {
+      return Optional.empty();
+    }
+  }
+
+  @Override
+  public String toString() {
+    return topic + "/" + partition + "/" + baseOffset;
+  }
+
+  /** Returns whether a partition comes before this cursor. */
+  boolean isBehind(String otherTopic, int otherPartition) {
+    int order = otherTopic.compareTo(topic);
+    return order < 0 || (order == 0 && otherPartition < partition);
+  }
+}

@@ -1,0 +1,218 @@
+package io.ottla.service.consumer.kafka;
+
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.service.coordinator.ConsumerRegistration;
+import io.ottla.service.coordinator.CoordinatorRuntime;
+import io.ottla.service.coordinator.CoordinatorRuntime.DecisionContext;
+import io.ottla.service.coordinator.CoordinatorRuntime.GrantedValue;
+import io.ottla.service.coordinator.GroupCoordinators;
+import io.ottla.cluster.api.LeaderRetry;
+import io.ottla.cluster.api.PartitionWaiters.Waiter;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.state.group.ConsumerHeartbeatResult;
+import io.ottla.state.group.ConsumerRequest;
+import io.ottla.state.group.ConsumerRequest.Matches;
+import io.ottla.state.group.GroupReply.MemberName;
+import io.ottla.state.group.classic.ClassicReply;
+import io.ottla.state.group.classic.ClassicReply.Acknowledged;
+import io.ottla.state.group.classic.ClassicReply.Joined;
+import io.ottla.state.group.classic.ClassicReply.Left;
+import io.ottla.state.group.classic.ClassicReply.Synced;
+import io.ottla.state.group.classic.ClassicReply.Ticket;
+import io.ottla.state.group.classic.ClassicReply.Waiting;
+import io.ottla.state.group.classic.ClassicRequest;
+import io.ottla.state.group.decision.Decision;
+import io.ottla.state.group.model.Group;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * Lets clients be members of classic groups. A join waits for the other members, and a sync for the
+ * leader, so that an answer is never {@link Waiting}. Thread-safe.
+ */
+public final class GroupMembership {
+  /** The longest wait between two looks at the group, in case a wake-up has been missed. */
+  private static final long MOST_WAIT_MS = 5_000;
+
+  private final TopicDirectory directory;
+  private final GroupCoordinators coordinators;
+  private final TopicPatterns patterns;
+
+  public GroupMembership(
+      TopicDirectory directory, GroupCoordinators coordinators, TopicPatterns patterns) {
+    this.patterns = patterns;
+    this.directory = directory;
+    this.coordinators = coordinators;
+  }
+
+  /**
+   * Joins a group, and waits until all its members have done so.
+   *
+   * @throws InterruptedException if the process stops
+   */
+  public ServiceResult<ClassicReply<Joined>> join(ServingCluster cluster, ClassicRequest.Join request)
+      throws InterruptedException {
+    List<String> topics =
+        request.protocols().stream().flatMap(protocol -> protocol.topics().stream()).toList();
+    Optional<ServiceError> refusal = refusalToRead(cluster, request.group(), topics);
+    return refusal.isPresent()
+        ? ServiceResult.refused(refusal.get())
+        : decide(
+            cluster,
+            request,
+            s -> s.classic().join(request, s.topics(), s.nowMs()),
+            (s, ticket) -> s.classic().joined(ticket, s.topics(), s.nowMs()));
+  }
+
+  /**
+   * Asks for a member's assignment, and waits until the leader has shared out the partitions.
+   *
+   * @throws InterruptedException if the process stops
+   */
+  public ServiceResult<ClassicReply<Synced>> sync(ServingCluster cluster, ClassicRequest.Sync request)
+      throws InterruptedException {
+    Optional<ServiceError> forbidden = forbidden(cluster, request);
+    return forbidden.isPresent()
+        ? ServiceResult.refused(forbidden.get())
+        : decide(
+            cluster,
+            request,
+            s -> s.classic().sync(request, s.topics(), s.nowMs()),
+            (s, ticket) -> s.classic().synced(ticket, s.topics(), s.nowMs()));
+  }
+
+  /** Keeps a member's session alive. */
+  public ServiceResult<ClassicReply<Acknowledged>> heartbeat(
+      ServingCluster cluster, ClassicRequest.Heartbeat request) {
+    return decide(cluster, request, s -> s.classic().heartbeat(request, s.topics(), s.nowMs()));
+  }
+
+  /** Takes the heartbeat of a member of Kafka's consumer protocol, by which it also joins. */
+  public ServiceResult<ClassicReply<ConsumerHeartbeatResult>> heartbeat(
+      ServingCluster cluster, ConsumerRequest request) {
+    Optional<ServiceError> refusal =
+        refusalToRead(cluster, request.group(), request.topics().orElse(List.of()));
+    if (refusal.isPresent()) {
+      return ServiceResult.refused(refusal.get());
+    }
+    CoordinatorRuntime runner = coordinators.of(cluster, request.group());
+    return withMatches(cluster, runner, request)
+        .then(
+            whole ->
+                runner.decide(
+                    s -> s.coordinators().consumer().heartbeat(whole, s.topics(), s.nowMs())))
+        .then(granted -> ServiceResult.ok(granted.value()));
+  }
+
+  /**
+   * Adds the topics that the member's pattern stands for, as far as the caller may read them in the
+   * group. If the coordinator knows of another pattern, it has the member say everything again.
+   */
+  private ServiceResult<ConsumerRequest> withMatches(
+      ServingCluster cluster, CoordinatorRuntime runner, ConsumerRequest request) {
+    String group = request.group();
+    String pattern =
+        request.patternIn(
+            runner.groups().flatMap(all -> all.group(group)).orElse(Group.empty(group)));
+    if (pattern.isEmpty() || request.epoch() < 0) {
+      return ServiceResult.ok(request);
+    }
+    Predicate<String> isAllowed =
+        topic -> directory.permit().coversTopicIn(cluster.name(), topic, group);
+    return patterns
+        .matches(cluster, pattern)
+        .then(
+            all ->
+                ServiceResult.ok(
+                    request.with(new Matches(pattern, all.stream().filter(isAllowed).toList()))));
+  }
+
+  /** Removes members from their group. */
+  public ServiceResult<ClassicReply<Left>> leave(ServingCluster cluster, ClassicRequest.Leave request) {
+    return decide(cluster, request, s -> s.classic().leave(request, s.topics(), s.nowMs()));
+  }
+
+  private <T> ServiceResult<ClassicReply<T>> decide(
+      ServingCluster cluster,
+      ClassicRequest request,
+      Function<DecisionContext, Decision<ClassicReply<T>>> decide) {
+    Optional<ServiceError> forbidden = forbidden(cluster, request);
+    return forbidden.isPresent()
+        ? ServiceResult.refused(forbidden.get())
+        : coordinators
+            .of(cluster, request.group())
+            .decide(decide)
+            .then(granted -> ServiceResult.ok(granted.value()));
+  }
+
+  /** A member that may not read a topic would only keep its partitions from the others. */
+  private Optional<ServiceError> refusalToRead(
+      ServingCluster cluster, String group, List<String> topics) {
+    return ConsumerRegistration.groupRefusal(Optional.of(group))
+        .or(() -> directory.permit().refusalOfGroup(cluster.name(), group))
+        .or(() -> directory.permit().refusalOfTopics(cluster.name(), topics, group))
+        .or(() -> ConsumerRegistration.queueRefusal(cluster, group));
+  }
+
+  private Optional<ServiceError> forbidden(ServingCluster cluster, ClassicRequest request) {
+    return directory.permit().refusalOfGroup(cluster.name(), request.group());
+  }
+
+  /** Decides, and waits as long as the answer depends on others. */
+  private <T> ServiceResult<ClassicReply<T>> decide(
+      ServingCluster cluster,
+      ClassicRequest request,
+      Function<DecisionContext, Decision<ClassicReply<T>>> begin,
+      BiFunction<DecisionContext, Ticket, Decision<ClassicReply<T>>> ask)
+      throws InterruptedException {
+    CoordinatorRuntime runner = coordinators.of(cluster, request.group());
+    return switch (runner.decide(begin)) {
+      case ServiceResult.Refused<GrantedValue<ClassicReply<T>>>(ServiceError refusal) ->
+          ServiceResult.refused(refusal);
+      case ServiceResult.Ok<GrantedValue<ClassicReply<T>>>(GrantedValue<ClassicReply<T>> granted) ->
+          granted.value() instanceof Waiting<T>(Ticket ticket, long _)
+              ? await(cluster, runner, granted, ticket, ask)
+              : ServiceResult.ok(granted.value());
+    };
+  }
+
+  /** Registers, looks and waits, in this order, so that no wake-up is missed. */
+  private static <T> ServiceResult<ClassicReply<T>> await(
+      ServingCluster cluster,
+      CoordinatorRuntime runner,
+      GrantedValue<ClassicReply<T>> waiting,
+      Ticket ticket,
+      BiFunction<DecisionContext, Ticket, Decision<ClassicReply<T>>> ask)
+      throws InterruptedException {
+    MemberName member = new MemberName(ticket.group(), ticket.member().memberId());
+    AtomicLong nowMs = new AtomicLong();
+    try (Waiter waiter = LeaderRetry.register(cluster)) {
+      runner.polls().add(member, waiter);
+      try {
+        while (true) {
+          ServiceResult<ClassicReply<T>> answer =
+              runner.decide(
+                  waiting.coordination(),
+                  scene -> {
+                    nowMs.set(scene.nowMs());
+                    return ask.apply(scene, ticket);
+                  });
+          if (!(answer instanceof ServiceResult.Ok<ClassicReply<T>>(Waiting<T>(Ticket _, long untilMs)))) {
+            return answer;
+          }
+          long waitMs = Math.clamp(untilMs - nowMs.get(), 1, MOST_WAIT_MS);
+          waiter.await(Duration.ofMillis(waitMs).toNanos());
+        }
+      } finally {
+        runner.polls().remove(member, waiter);
+      }
+    }
+  }
+}

@@ -1,0 +1,360 @@
+package io.ottla.service.consumer.kafka;
+
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.service.coordinator.ConsumerLookup;
+import io.ottla.service.coordinator.ConsumerRegistration;
+import io.ottla.service.coordinator.CoordinatorRuntime;
+import io.ottla.service.coordinator.GroupCoordinators;
+import io.ottla.service.coordinator.CoordinatorErrors;
+import io.ottla.cluster.api.LeaderOffsets;
+import io.ottla.cluster.api.LeaderRetry;
+import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
+import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.state.partition.CommandResult;
+import io.ottla.state.transaction.OpenTransactions.HeldOffsets;
+import io.ottla.state.transaction.TransactionCommand.HoldOffsets;
+import io.ottla.state.group.classic.ClassicGroupError;
+import io.ottla.state.group.classic.ClassicReply;
+import io.ottla.state.group.classic.ClassicReply.Acknowledged;
+import io.ottla.state.group.classic.ClassicRequest;
+import io.ottla.state.group.classic.ClassicRequest.CommittedPartition;
+import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
+import io.ottla.state.group.decision.LogBounds;
+import io.ottla.state.group.model.CommittedOffset;
+import io.ottla.state.group.model.Group;
+import io.ottla.state.group.model.GroupRecord;
+import io.ottla.state.group.model.GroupView;
+import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.metadata.Topic;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** The commits of groups, as Kafka's clients make and read them. Thread-safe. */
+public final class GroupOffsets {
+  private static final int MOST_HELD_BYTES = 2 << 20;
+
+  private final TopicDirectory directory;
+  private final TopicDirectory described;
+  private final GroupCoordinators coordinators;
+
+  /**
+   * Creates the use case.
+   *
+   * @param directory the directory as the caller may consume it
+   * @param described the directory as the caller may see it
+   */
+  public GroupOffsets(
+      TopicDirectory directory, TopicDirectory described, GroupCoordinators coordinators) {
+    this.directory = directory;
+    this.described = described;
+    this.coordinators = coordinators;
+  }
+
+  /**
+   * An offset to commit.
+   *
+   * @param offset any number, as with Kafka. kafkajs commits -2 for the earliest offset
+   * @param leaderEpoch the leader epoch of the last record read, -1 if not known
+   * @param metadata the caller's own text; empty if there is none
+   */
+  public record KafkaCommit(
+      CommittedPartition partition, long offset, int leaderEpoch, String metadata) {}
+
+  /**
+   * A request to commit.
+   *
+   * @param generation {@link ClassicRequest#NO_GENERATION} if the caller is no member
+   */
+  public record KafkaCommitRequest(
+      String group, RequestingMember caller, int generation, List<KafkaCommit> commits) {
+    public KafkaCommitRequest {
+      commits = List.copyOf(commits);
+    }
+  }
+
+  /**
+   * The outcome of a commit.
+   *
+   * @param refusals why single offsets were not committed, in the order of the request
+   */
+  public record CommitOutcome(
+      ClassicReply<Acknowledged> reply, List<Optional<ErrorCode>> refusals) {
+    public CommitOutcome {
+      refusals = List.copyOf(refusals);
+    }
+  }
+
+  /** Commits the offsets that are valid. An answered commit is on the disks of a majority. */
+  public ServiceResult<CommitOutcome> commit(ServingCluster cluster, KafkaCommitRequest request) {
+    return checked(
+        cluster,
+        request,
+        commit ->
+            coordinators
+                .of(cluster, request.group())
+                .decide(s -> s.coordinators().commit(commit, s.topics(), s.nowMs()))
+                .then(granted -> ServiceResult.ok(granted.value())));
+  }
+
+  /**
+   * Holds the valid offsets back until the transaction of this number ends (KIP-447). The member is
+   * checked again once they are held. So either its transaction has to abort, or each later owner
+   * of the partitions finds them held.
+   */
+  public ServiceResult<CommitOutcome> hold(
+      ServingCluster cluster, KafkaCommitRequest request, ProducerKey producer, long number) {
+    CoordinatorRuntime runner = coordinators.of(cluster, request.group());
+    DataGroup group = GroupCoordinators.dataGroupOf(cluster, request.group());
+    return checked(
+        cluster,
+        request,
+        commit ->
+            mayCommit(runner, commit)
+                .then(
+                    reply -> {
+                      if (!(reply instanceof ClassicReply.Ready) || commit.offsets().isEmpty()) {
+                        return ServiceResult.ok(reply);
+                      }
+                      List<GroupRecord> records = new ArrayList<>();
+                      commit
+                          .offsets()
+                          .forEach(
+                              (partition, offset) ->
+                                  records.add(
+                                      new GroupRecord.OffsetSet(
+                                          commit.group(), partition, offset)));
+                      Optional<HeldOffsets> held =
+                          runner
+                              .entryOf(records)
+                              .filter(
+                                  entry ->
+                                      entry.remaining() <= MOST_HELD_BYTES
+                                          && cluster.groupRoom().hasRoomFor(entry.remaining()))
+                              .map(
+                                  entry ->
+                                      new HeldOffsets(
+                                          commit.group(),
+                                          new TreeSet<>(commit.offsets().keySet()),
+                                          entry));
+                      if (held.isEmpty()) {
+                        return ServiceResult.ok(ClassicReply.refused(ClassicGroupError.GROUP_FULL));
+                      }
+                      return group
+                              .submit(new HoldOffsets(producer, number, held.get()))
+                              .equals(CommandResult.DONE)
+                          ? mayCommit(runner, commit)
+                          : ServiceResult.refused(ErrorCode.NOT_READY, "the offsets are not held yet");
+                    }));
+  }
+
+  /** Older producers do not say for which member they commit, and Kafka lets them. */
+  private static ServiceResult<ClassicReply<Acknowledged>> mayCommit(
+      CoordinatorRuntime runner, ClassicRequest.Commit commit) {
+    boolean isAnonymous = commit.generation() < 0 && commit.caller().memberId().isEmpty();
+    return runner
+        .decide(s -> s.coordinators().mayCommit(commit, s.topics(), s.nowMs()))
+        .then(
+            granted ->
+                ServiceResult.ok(
+                    isAnonymous ? new ClassicReply.Ready<>(new Acknowledged()) : granted.value()));
+  }
+
+  /**
+   * Returns the partitions for which open transactions hold commits of a group; empty without a
+   * leader here. To be asked before {@link #fetch}.
+   */
+  public Optional<Set<CommittedPartition>> unstable(ServingCluster cluster, String group) {
+    return GroupCoordinators.dataGroupOf(cluster, group)
+        .ledHere()
+        .map(
+            led ->
+                led.transactions().open().heldFor(group).stream()
+                    .flatMap(
+                        held ->
+                            cluster
+                                .view()
+                                .topic(held.topicId())
+                                .map(
+                                    topic -> new CommittedPartition(topic.name(), held.partition()))
+                                .stream())
+                    .collect(Collectors.toSet()));
+  }
+
+  private ServiceResult<CommitOutcome> checked(
+      ServingCluster cluster,
+      KafkaCommitRequest request,
+      Function<ClassicRequest.Commit, ServiceResult<ClassicReply<Acknowledged>>> decide) {
+    Optional<ServiceError> refusal = refusal(cluster, request.group());
+    if (refusal.isPresent()) {
+      return ServiceResult.refused(refusal.get());
+    }
+    long nowMs = cluster.clock().millis();
+    List<Optional<ErrorCode>> refusals = new ArrayList<>();
+    SortedMap<TopicPartition, CommittedOffset> offsets = new TreeMap<>();
+    LogBounds bounds = LeaderOffsets.now(cluster);
+    for (KafkaCommit commit : request.commits()) {
+      switch (check(cluster, request.group(), commit)) {
+        case ServiceResult.Ok<Topic>(Topic topic) -> {
+          refusals.add(Optional.empty());
+          TopicPartition partition = new TopicPartition(topic.id(), commit.partition().partition());
+          offsets.put(partition, stored(bounds, partition, commit, nowMs));
+        }
+        case ServiceResult.Refused<Topic>(ServiceError why) -> {
+          if (why.code() == ErrorCode.NOT_READY) {
+            return ServiceResult.refused(why);
+          }
+          refusals.add(Optional.of(why.code()));
+        }
+      }
+    }
+    var commit =
+        new ClassicRequest.Commit(request.group(), request.caller(), request.generation(), offsets);
+    return decide.apply(commit).then(reply -> ServiceResult.ok(new CommitOutcome(reply, refusals)));
+  }
+
+  /**
+   * Returns a commit as it is kept. Leader epochs begin at 1 here. So 0 comes from a Kafka, or from
+   * a client that knows no epochs, and says as little as -1.
+   */
+  private static CommittedOffset stored(
+      LogBounds bounds, TopicPartition partition, KafkaCommit commit, long nowMs) {
+    long offset = commit.offset();
+    int leaderEpoch =
+        commit.leaderEpoch() > 0 ? commit.leaderEpoch() : bounds.epochBefore(partition, offset);
+    CommittedOffset stored =
+        CommittedOffset.of(
+            commit.partition().topic(), offset, leaderEpoch, commit.metadata(), nowMs);
+    return bounds.stillIs(partition, stored) == offset ? stored : stored.asUnfit();
+  }
+
+  private Optional<ServiceError> refusal(ServingCluster cluster, String group) {
+    return ConsumerRegistration.groupRefusal(Optional.of(group))
+        .or(() -> directory.permit().refusalOfGroup(cluster.name(), group))
+        .or(() -> ConsumerRegistration.queueRefusal(cluster, group));
+  }
+
+  private ServiceResult<Topic> check(ServingCluster cluster, String group, KafkaCommit commit) {
+    CommittedPartition partition = commit.partition();
+    if (!directory.permit().coversTopicIn(cluster.name(), partition.topic(), group)) {
+      return ServiceResult.refused(ErrorCode.FORBIDDEN, "no right to the topic");
+    }
+    int metadataBytes = commit.metadata().getBytes(StandardCharsets.UTF_8).length;
+    if (metadataBytes > PartitionOffset.MAX_METADATA_BYTES) {
+      return ServiceResult.refused(ErrorCode.INVALID_REQUEST, "the metadata is too long");
+    }
+    return ConsumerLookup.topic(cluster, partition.topic())
+        .then(
+            topic ->
+                ConsumerLookup.outOfRange(topic, partition.partition())
+                    .<ServiceResult<Topic>>map(ServiceResult::refused)
+                    .orElseGet(() -> ServiceResult.ok(topic)));
+  }
+
+  /** Returns the commits of a group in the topics that the caller may see; none without a group. */
+  public ServiceResult<SortedMap<CommittedPartition, CommittedOffset>> fetch(
+      ServingCluster cluster, String group) {
+    Optional<ServiceError> forbidden = described.permit().refusalOfGroup(cluster.name(), group);
+    if (forbidden.isPresent()) {
+      return ServiceResult.refused(forbidden.get());
+    }
+    return LeaderRetry.in(
+        cluster,
+        () -> {
+          Optional<GroupView> groups = coordinators.of(cluster, group).groups();
+          return groups.isEmpty()
+              ? ServiceResult.refused(CoordinatorErrors.noCoordinator(cluster, group))
+              : ServiceResult.ok(named(cluster, groups.get().group(group).orElse(Group.empty(group))));
+        });
+  }
+
+  /** Returns whether the caller may see the commits of a group in this topic. */
+  public boolean shows(ServingCluster cluster, String group, String topic) {
+    return described.permit().coversTopicIn(cluster.name(), topic, group);
+  }
+
+  private SortedMap<CommittedPartition, CommittedOffset> named(
+      ServingCluster cluster, Group group) {
+    SortedMap<CommittedPartition, CommittedOffset> named =
+        new TreeMap<>(
+            Comparator.comparing(CommittedPartition::topic)
+                .thenComparingInt(CommittedPartition::partition));
+    LogBounds bounds = LeaderOffsets.now(cluster);
+    group
+        .offsets()
+        .forEach(
+            (partition, offset) ->
+                cluster
+                    .view()
+                    .topic(partition.topicId())
+                    .filter(topic -> shows(cluster, group.name(), topic.name()))
+                    .ifPresent(
+                        topic ->
+                            named.put(
+                                new CommittedPartition(topic.name(), partition.partition()),
+                                offset.isUnfit()
+                                    ? offset
+                                    : offset.at(bounds.stillIs(partition, offset)))));
+    return named;
+  }
+
+  /**
+   * Removes commits. Those of topics that active members of the group read stay.
+   *
+   * @return why single commits stay, in the order of the request
+   */
+  public ServiceResult<ClassicReply<List<Optional<ErrorCode>>>> forget(
+      ServingCluster cluster, String group, List<CommittedPartition> partitions) {
+    Optional<ServiceError> forbidden = directory.permit().refusalOfGroup(cluster.name(), group);
+    if (forbidden.isPresent()) {
+      return ServiceResult.refused(forbidden.get());
+    }
+    Map<CommittedPartition, ErrorCode> refused = new HashMap<>();
+    SortedMap<TopicPartition, String> found = new TreeMap<>();
+    Map<TopicPartition, CommittedPartition> names = new HashMap<>();
+    for (CommittedPartition partition : partitions) {
+      switch (check(cluster, group, new KafkaCommit(partition, 0, -1, ""))) {
+        case ServiceResult.Ok<Topic>(Topic topic) -> {
+          TopicPartition id = new TopicPartition(topic.id(), partition.partition());
+          found.put(id, topic.name());
+          names.put(id, partition);
+        }
+        case ServiceResult.Refused<Topic>(ServiceError why) -> refused.put(partition, why.code());
+      }
+    }
+    return coordinators
+        .of(cluster, group)
+        .decide(s -> s.classic().forgetOffsets(group, found, s.nowMs()))
+        .then(
+            granted ->
+                ServiceResult.ok(
+                    switch (granted.value()) {
+                      case ClassicReply.Ready<List<TopicPartition>>(List<TopicPartition> stay) -> {
+                        stay.forEach(id -> refused.put(names.get(id), ErrorCode.GROUP_ACTIVE));
+                        yield new ClassicReply.Ready<>(
+                            partitions.stream()
+                                .map(one -> Optional.ofNullable(refused.get(one)))
+                                .toList());
+                      }
+                      case ClassicReply.Refused<List<TopicPartition>>(ClassicGroupError refusal) ->
+                          ClassicReply.refused(refusal);
+                      case ClassicReply.Waiting<List<TopicPartition>> _ ->
+                          throw new IllegalStateException("nobody else is asked");
+                    }));
+  }
+}

@@ -1,0 +1,48 @@
+package io.ottla.service.consumer.offset;
+
+import io.ottla.state.group.model.StartFrom;
+import java.util.List;
+import java.util.Optional;
+
+/** A request of {@code POST /offset}. */
+public sealed interface CommitRequest {
+  /** A commit of one consumer. */
+  sealed interface ByConsumer extends CommitRequest {
+    long consumerId();
+  }
+
+  /** Commits everything that the consumer was given so far. */
+  record Position(long consumerId) implements ByConsumer {}
+
+  /** Commits the events of the answer with this cursor, and of the answers before it. */
+  record UpToCursor(long consumerId, String cursor) implements ByConsumer {}
+
+  /**
+   * Commits exactly these offsets. Unlike a commit by position or cursor, this one may lower a
+   * committed offset.
+   */
+  record Offsets(long consumerId, List<PartitionOffset> offsets) implements ByConsumer {}
+
+  /**
+   * Resets the offsets of a group without active members. Exactly one of {@code to} and {@code
+   * offsets} is given.
+   */
+  record Reset(
+      Optional<String> cluster,
+      String group,
+      String topic,
+      Optional<StartFrom> to,
+      List<PartitionOffset> offsets)
+      implements CommitRequest {}
+
+  /**
+   * An offset to commit.
+   *
+   * @param offset the next offset to read
+   * @param metadata the caller's own note, up to {@link #MAX_METADATA_BYTES} in UTF-8
+   */
+  record PartitionOffset(
+      Optional<String> topic, int partition, long offset, Optional<String> metadata) {
+    public static final int MAX_METADATA_BYTES = 4 * 1024;
+  }
+}

@@ -1,0 +1,132 @@
+package io.ottla.service.consumer.offset;
+
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.service.coordinator.ConsumerLookup;
+import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
+import io.ottla.service.coordinator.ConsumerRegistration;
+import io.ottla.service.coordinator.GroupCoordinators;
+import io.ottla.service.coordinator.CoordinatorErrors;
+import io.ottla.cluster.api.LeaderOffsets;
+import io.ottla.cluster.api.LeaderRetry;
+import io.ottla.service.fetch.StartOffsets;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicDirectory.TopicRef;
+import io.ottla.state.partition.PartitionReader;
+import io.ottla.state.group.GroupRequest;
+import io.ottla.state.group.GroupRequest.Target;
+import io.ottla.state.group.decision.LogBounds;
+import io.ottla.state.group.model.Group;
+import io.ottla.state.group.model.StartFrom;
+import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.metadata.Names;
+import io.ottla.state.metadata.Topic;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** Sets the committed offsets of a group that has no active members. Thread-safe. */
+final class ResetOffsets {
+  private static final int MOST_DIGITS = 18;
+
+  private final TopicDirectory directory;
+  private final GroupCoordinators coordinators;
+  private final ConsumerLookup consumers;
+
+  ResetOffsets(TopicDirectory directory, GroupCoordinators coordinators) {
+    this.directory = directory;
+    this.coordinators = coordinators;
+    this.consumers = new ConsumerLookup(directory);
+  }
+
+  ServiceResult<CommitResult> reset(CommitRequest.Reset request) {
+    if (!Names.isLabel(request.group())) {
+      return ServiceResult.refused(
+          ServiceError.invalid("group", "group must have 1 to 249 printable characters"));
+    }
+    if (Group.isOfOneAlone(request.group()) && !hasConsumer(request.group())) {
+      return ServiceResult.refused(
+          ErrorCode.GROUP_NOT_FOUND,
+          "there is no group %s: its consumer is not there".formatted(request.group()));
+    }
+    return directory
+        .topicIn(request.cluster(), request.topic(), Optional.of(request.group()))
+        .then(
+            found ->
+                ConsumerRegistration.queueRefusal(found.cluster(), request.group())
+                    .<ServiceResult<TopicRef>>map(ServiceResult::refused)
+                    .orElse(ServiceResult.ok(found)))
+        .then(
+            found ->
+                LeaderRetry.in(found.cluster(), () -> targets(found, request))
+                    .then(targets -> reset(found.cluster(), request, targets)));
+  }
+
+  /**
+   * Returns whether the consumer of the group exists. Without a consumer, a reset is refused: a
+   * later consumer with this number must find no commits.
+   */
+  private boolean hasConsumer(String group) {
+    String number = group.substring(Group.LONE_PREFIX.length());
+    return !number.isEmpty()
+        && number.length() <= MOST_DIGITS
+        && consumers.find(Long.parseLong(number))
+            instanceof ServiceResult.Ok<FoundConsumer>(FoundConsumer found)
+        && found.consumer().group().equals(group);
+  }
+
+  private static ServiceResult<SortedMap<TopicPartition, Target>> targets(
+      TopicRef found, CommitRequest.Reset request) {
+    return request.to().isPresent()
+        ? everywhere(found, request.to().get())
+        : CommitOffsets.targets(
+            request.offsets(),
+            name ->
+                name.isEmpty() || name.get().equals(found.topic().name())
+                    ? ServiceResult.ok(found.topic())
+                    : ServiceResult.refused(
+                        ServiceError.invalid("topic", "a reset is of one topic: " + request.topic())));
+  }
+
+  private static ServiceResult<SortedMap<TopicPartition, Target>> everywhere(
+      TopicRef found, StartFrom to) {
+    Topic topic = found.topic();
+    SortedMap<TopicPartition, Target> targets = new TreeMap<>();
+    LeaderOffsets leaders = LeaderOffsets.now(found.cluster());
+    for (int i = 0; i < topic.partitions(); i++) {
+      TopicPartition partition = new TopicPartition(topic.id(), i);
+      Optional<PartitionReader> leader = leaders.leader(partition);
+      OptionalLong offset =
+          leader.isEmpty()
+              ? OptionalLong.empty()
+              : StartOffsets.find(leader.get(), topic.id(), i, to);
+      if (offset.isEmpty()) {
+        return ServiceResult.refused(
+            CoordinatorErrors.noLeader(CoordinatorErrors.name(partition, found.cluster().view())));
+      }
+      targets.put(partition, new Target(topic.name(), offset.getAsLong(), ""));
+    }
+    return ServiceResult.ok(targets);
+  }
+
+  private ServiceResult<CommitResult> reset(
+      ServingCluster cluster,
+      CommitRequest.Reset request,
+      SortedMap<TopicPartition, Target> targets) {
+    LogBounds bounds = LeaderOffsets.proven(cluster, targets.keySet());
+    GroupRequest.Reset reset = new GroupRequest.Reset(request.group(), targets);
+    return coordinators
+        .of(cluster, request.group())
+        .decide(s -> s.coordinator().reset(reset, bounds, s.nowMs()))
+        .then(
+            granted ->
+                ServiceResult.ok(
+                    new CommitResult(
+                        OptionalLong.empty(),
+                        request.group(),
+                        CommitOffsets.committed(granted.value()))));
+  }
+}

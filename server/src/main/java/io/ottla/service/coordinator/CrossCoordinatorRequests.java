@@ -1,0 +1,158 @@
+package io.ottla.service.coordinator;
+
+import io.ottla.cluster.api.LeaderRetry;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.PeerQueries.NodeQuestion;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.state.group.GroupReply.MemberName;
+import io.ottla.state.group.GroupRequest;
+import io.ottla.state.group.GroupRequest.Target;
+import io.ottla.state.group.decision.LogBounds;
+import io.ottla.state.group.model.TopicPartition;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * The decisions of requests that concern many groups, and so cannot be passed to one coordinator's
+ * node. Thread-safe.
+ */
+public final class CrossCoordinatorRequests {
+  private final TopicDirectory directory;
+  private final GroupCoordinators coordinators;
+
+  /** A commit from a backup, with the offsets that its partition will have. */
+  public record RestoredCommit(TopicPartition partition, Target target, LogBounds.Bounds bounds) {}
+
+  private record RestoreGroup(String cluster, String group, List<RestoredCommit> commits)
+      implements NodeQuestion<RestoredGroup> {
+    @Override
+    public Class<RestoredGroup> answerType() {
+      return RestoredGroup.class;
+    }
+  }
+
+  private record RestoredGroup(Optional<ErrorCode> code, String detail) {}
+
+  private record AskLastSeen(String cluster, int dataGroup, List<MemberName> members)
+      implements NodeQuestion<LastSeenTimes> {
+    @Override
+    public Class<LastSeenTimes> answerType() {
+      return LastSeenTimes.class;
+    }
+  }
+
+  private record LastSeenTimes(List<MemberName> members, List<Long> timesMs) {}
+
+  CrossCoordinatorRequests(TopicDirectory directory, GroupCoordinators coordinators) {
+    this.directory = directory;
+    this.coordinators = coordinators;
+  }
+
+  void answerOthers() {
+    directory.otherNodes().answer(RestoreGroup.class, this::restoreHere);
+    directory
+        .otherNodes()
+        .answer(
+            AskLastSeen.class,
+            asked -> lastSeenHere(asked).orElseThrow(() -> new IOException("no coordinator here")));
+  }
+
+  /** Commits offsets of topics that are being restored. */
+  public ServiceResult<Done> restore(ServingCluster cluster, String group, List<RestoredCommit> commits) {
+    var question = new RestoreGroup(cluster.name(), group, commits);
+    DataGroup dataGroup = GroupCoordinators.dataGroupOf(cluster, group);
+    return LeaderRetry.acrossCoordinators(
+        cluster,
+        () -> {
+          RestoredGroup answer =
+              dataGroup.isLedElsewhere()
+                  ? directory
+                      .otherNodes()
+                      .ask(dataGroup.leadingNode().orElse(0), question)
+                      .orElse(
+                          new RestoredGroup(
+                              Optional.of(ErrorCode.NO_LEADER),
+                              "the coordinator of group " + group + " does not answer"))
+                  : restoreHere(question);
+          return answer.code().isEmpty()
+              ? ServiceResult.ok(Done.DONE)
+              : ServiceResult.refused(answer.code().get(), answer.detail());
+        },
+        () -> true);
+  }
+
+  /** The coordinator must know the topics first. Otherwise it would take them for deleted ones. */
+  private RestoredGroup restoreHere(RestoreGroup asked) {
+    SortedMap<TopicPartition, Target> targets = new TreeMap<>();
+    Map<TopicPartition, LogBounds.Bounds> bounds = new HashMap<>();
+    for (RestoredCommit commit : asked.commits()) {
+      targets.put(commit.partition(), commit.target());
+      bounds.put(commit.partition(), commit.bounds());
+    }
+    var reset = new GroupRequest.Reset(asked.group(), targets, true);
+    LogBounds known = partition -> Optional.ofNullable(bounds.get(partition));
+    ServiceResult<?> answer =
+        directory
+            .cluster(Optional.of(asked.cluster()))
+            .then(
+                cluster ->
+                    cluster.provesView()
+                        ? coordinators
+                            .of(cluster, asked.group())
+                            .decide(s -> s.coordinator().reset(reset, known, s.nowMs()))
+                        : ServiceResult.refused(CoordinatorErrors.noLeader("the metadata")));
+    return answer instanceof ServiceResult.Refused<?>(ServiceError refusal)
+        ? new RestoredGroup(Optional.of(refusal.code()), refusal.detail())
+        : new RestoredGroup(Optional.empty(), "");
+  }
+
+  /** Returns when the coordinator has last heard these members, as far as it has. */
+  public ServiceResult<Map<MemberName, Long>> lastSeenMs(
+      ServingCluster cluster, DataGroup dataGroup, Collection<MemberName> members) {
+    var question = new AskLastSeen(cluster.name(), dataGroup.number(), List.copyOf(members));
+    Optional<LastSeenTimes> answer =
+        dataGroup.isLedElsewhere()
+            ? directory.otherNodes().ask(dataGroup.leadingNode().orElse(0), question)
+            : lastSeenHere(question);
+    return answer
+        .map(
+            seen ->
+                ServiceResult.ok(
+                    IntStream.range(0, seen.members().size())
+                        .boxed()
+                        .collect(Collectors.toMap(seen.members()::get, seen.timesMs()::get))))
+        .orElseGet(
+            () ->
+                ServiceResult.refused(
+                    CoordinatorErrors.noLeader(
+                        "the coordinator of groups in cluster " + cluster.name())));
+  }
+
+  private Optional<LastSeenTimes> lastSeenHere(AskLastSeen asked) {
+    ServiceResult<Map<MemberName, Long>> answer =
+        directory
+            .cluster(Optional.of(asked.cluster()))
+            .then(
+                cluster ->
+                    coordinators
+                        .of(cluster, cluster.dataGroup(asked.dataGroup()))
+                        .decide(s -> s.coordinators().lastSeenMs(asked.members(), s.nowMs())))
+            .then(granted -> ServiceResult.ok(granted.value()));
+    return answer instanceof ServiceResult.Ok<Map<MemberName, Long>>(var seen)
+        ? Optional.of(new LastSeenTimes(List.copyOf(seen.keySet()), List.copyOf(seen.values())))
+        : Optional.empty();
+  }
+}

@@ -1,0 +1,8 @@
+/**
+ * The traffic of topics and the lags of consumer groups in the last hour, in memory. The room
+ * {@code observe} measures them and answers requests from them.
+ */
+@NullMarked
+package io.ottla.service.monitoring.history;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,64 @@
+package io.ottla.service.produce;
+
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.cluster.append.Event;
+import io.ottla.storage.record.Compression;
+import io.ottla.state.metadata.Topic;
+import io.ottla.state.metadata.TopicConfig;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** The rules for events that are written to a topic. Stateless. */
+final class EventRules {
+  private EventRules() {}
+
+  /** Returns a refusal if the topic is internal, so that clients cannot write to it. */
+  static Optional<ServiceError> refusal(Topic topic) {
+    return topic.internal()
+        ? Optional.of(
+            ServiceError.of(
+                    ErrorCode.INTERNAL_TOPIC,
+                    "topic " + topic.name() + " is the system's own and cannot be written to")
+                .notAppended())
+        : Optional.empty();
+  }
+
+  /** Returns the reason why the topic does not accept this event, or null if it does. */
+  static @Nullable ServiceError refusal(Topic topic, Event event, Optional<ProducerSequence> producer) {
+    if (event.id() != null && producer.isPresent()) {
+      return ServiceError.invalid(
+              "id", "events with ids need no producer_id and sequence: send one or the other")
+          .notAppended();
+    }
+    TopicConfig config = topic.config();
+    Integer partition = event.partition();
+    if (partition != null && !topic.hasPartition(partition)) {
+      return ServiceError.partitionOutOfRange(topic.name(), topic.partitions(), partition).notAppended();
+    }
+    if (event.key() == null && config.compacted()) {
+      return ServiceError.of(
+              ErrorCode.KEY_REQUIRED,
+              "topic " + topic.name() + " is compacted: every event needs a key")
+          .inField("key")
+          .notAppended();
+    }
+    long sizeBytes = event.sizeBytes();
+    if (sizeBytes > config.maxRecordBytes()) {
+      return ServiceError.of(
+              ErrorCode.RECORD_TOO_LARGE,
+              "an event has %d bytes, topic %s takes at most %d"
+                  .formatted(sizeBytes, topic.name(), config.maxRecordBytes()))
+          .notAppended();
+    }
+    return null;
+  }
+
+  /**
+   * Returns the compression of the topic's batches, or no compression if the codec cannot be
+   * loaded.
+   */
+  static Compression compression(Topic topic) {
+    return topic.config().compression().orNone();
+  }
+}

@@ -1,0 +1,46 @@
+package io.ottla.service.produce;
+
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.state.metadata.MetadataCommand;
+import io.ottla.state.metadata.MetadataResult;
+import io.ottla.state.metadata.Names;
+import io.ottla.state.metadata.Producer;
+import java.time.Duration;
+import java.util.Optional;
+
+/** Registers producers. Each registration creates a new producer. Thread-safe. */
+public final class RegisterProducer {
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+  private final TopicDirectory directory;
+
+  public RegisterProducer(TopicDirectory directory) {
+    this.directory = directory;
+  }
+
+  /**
+   * Registers a producer.
+   *
+   * @param cluster if absent, the only cluster
+   * @param name a label of 1 to 249 printable characters; several producers may have the same one
+   */
+  public ServiceResult<Producer> register(Optional<String> cluster, String name) {
+    return Names.isLabel(name)
+        ? directory.cluster(cluster).then(found -> register(found, name))
+        : ServiceResult.refused(ServiceError.invalid("name", "name must have 1 to 249 printable characters"));
+  }
+
+  private static ServiceResult<Producer> register(ServingCluster cluster, String name) {
+    return cluster
+        .submit(new MetadataCommand.RegisterProducer(name), TIMEOUT)
+        .then(
+            result ->
+                result instanceof MetadataResult.ProducerRegistered(Producer producer)
+                    ? ServiceResult.ok(producer)
+                    : ServiceResult.refused(ErrorCode.NOT_READY, "the cluster is not ready"));
+  }
+}

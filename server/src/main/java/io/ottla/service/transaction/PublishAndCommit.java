@@ -1,0 +1,428 @@
+package io.ottla.service.transaction;
+
+import static io.ottla.state.transaction.TransactionResult.DONE;
+
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.cluster.append.AccumulatorLimits;
+import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
+import io.ottla.service.coordinator.CoordinatorRuntime;
+import io.ottla.service.coordinator.CoordinatorRuntime.DecisionContext;
+import io.ottla.service.coordinator.CoordinatorRuntime.GrantedValue;
+import io.ottla.cluster.api.LeaderRetry;
+import io.ottla.service.consumer.offset.CommitOffsets;
+import io.ottla.service.consumer.offset.CommitOffsets.PlannedCommit;
+import io.ottla.service.consumer.offset.CommitRequest;
+import io.ottla.service.consumer.offset.CommitResult;
+import io.ottla.service.produce.ProduceEvents;
+import io.ottla.service.produce.ProducerSequence;
+import io.ottla.service.produce.TransactionEvents;
+import io.ottla.service.produce.TransactionEvents.TopicEvent;
+import io.ottla.service.queue.Lease;
+import io.ottla.service.queue.QueuePartition;
+import io.ottla.service.queue.ServedQueue;
+import io.ottla.state.producer.SequenceDedupToken;
+import io.ottla.state.producer.SequenceDedupToken.Mark;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.state.partition.DataCommand.OfQueue;
+import io.ottla.state.partition.DataEntryCodec;
+import io.ottla.state.transaction.TransactionOutbox.PromisedPart;
+import io.ottla.state.transaction.TransactionCommand.Promise;
+import io.ottla.state.transaction.TransactionResult;
+import io.ottla.state.group.GroupReply;
+import io.ottla.state.group.decision.Decision;
+import io.ottla.state.queue.QueueCommand.Ack;
+import io.ottla.state.queue.QueueCommand.Verdict;
+import io.ottla.state.queue.QueueCommand.Work;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Publishes events to any topics of a cluster, and finishes what they were made from: all of it or
+ * nothing. Thread-safe.
+ *
+ * <p>The home is the data group that can tell a repetition: that of the consumer, of the leased
+ * events, or of the producer. The request is answered at its leader's node.
+ */
+public final class PublishAndCommit {
+  private static final long MOST_OWED_BYTES = 4 << 20;
+
+  /** The most bytes of a commit's record without metadata, and of each character of that. */
+  private static final int COMMIT_BYTES = 1500;
+
+  private static final int ESCAPE_BYTES = 6;
+
+  private final TopicDirectory directory;
+  private final ProduceEvents produce;
+  private final CommitOffsets commit;
+  private final TransactionCoordinators homes;
+
+  /** Creates the use case for a caller who may publish to the topics of this directory. */
+  public PublishAndCommit(
+      TopicDirectory directory,
+      ProduceEvents produce,
+      CommitOffsets commit,
+      TransactionCoordinators homes) {
+    this.directory = directory;
+    this.produce = produce;
+    this.commit = commit;
+    this.homes = homes;
+  }
+
+  /**
+   * The events of a transaction.
+   *
+   * @param timeout how long to wait until all events can be read
+   */
+  public record TransactionRequest(
+      Optional<String> cluster,
+      List<TopicEvent> events,
+      Optional<ProducerSequence> producer,
+      Duration timeout) {}
+
+  /**
+   * A transaction that is on the disks of a majority.
+   *
+   * @param isReadable whether all its events are known to be in their partitions
+   * @param isRepeated whether an earlier request with this sequence has committed it; there is no
+   *     {@code commit} then
+   */
+  public record CommittedTransaction(
+      boolean isReadable, boolean isRepeated, Optional<CommitResult> commit) {}
+
+  private record HomeVerdict(TransactionResult verdict, Optional<CommitResult> commit) {}
+
+  /** Publishes at least one event. */
+  public ServiceResult<CommittedTransaction> publish(TransactionRequest request) {
+    return directory
+        .topic(request.cluster(), request.events().getFirst().topic())
+        .then(
+            found -> {
+              ServingCluster cluster = found.cluster();
+              return run(
+                  cluster,
+                  request,
+                  "",
+                  parts ->
+                      request
+                          .producer()
+                          .map(one -> homes.of(cluster, "" + one.producerId()))
+                          .orElseGet(() -> nearest(cluster, parts)),
+                  PublishAndCommit::decide);
+            });
+  }
+
+  private TransactionCoordinator nearest(ServingCluster cluster, List<PromisedPart> parts) {
+    return homes.of(
+        cluster,
+        Stream.concat(
+                parts.stream().map(part -> cluster.dataGroup(part.group())),
+                cluster.dataGroups().stream())
+            .filter(group -> group.ledHere().isPresent())
+            .findFirst()
+            .orElse(cluster.dataGroup(parts.getFirst().group())));
+  }
+
+  /**
+   * Publishes and accepts, if the leases still hold all their events. They must be of one
+   * partition, as those of one take are.
+   */
+  public ServiceResult<CommittedTransaction> accept(
+      TransactionRequest request, ServedQueue queue, List<Lease> leases) {
+    long place = leases.getFirst().place();
+    QueuePartition partition =
+        queue.partitions().stream()
+            .filter(one -> Lease.placeOf(one.key()) == place)
+            .findAny()
+            .orElse(null);
+    if (partition == null || leases.stream().anyMatch(lease -> lease.place() != place)) {
+      return ServiceResult.refused(
+          ServiceError.invalid(
+              "accept", "accept must have leases that one take of this queue has answered"));
+    }
+    List<Ack> acks = new ArrayList<>();
+    leases.forEach(
+        lease ->
+            lease
+                .ranges()
+                .forEach(
+                    (first, end) -> acks.add(new Ack(Verdict.ACCEPT, lease.id(), first, end))));
+    ByteBuffer accept =
+        DataEntryCodec.encode(
+            List.of(new OfQueue(partition.key(), new Work(partition.rules(), 0, 0, false, acks))));
+    String input =
+        leases.stream()
+            .map(lease -> lease.id() + "" + lease.ranges())
+            .collect(Collectors.joining());
+    return run(
+        queue.cluster(),
+        request,
+        input,
+        _ -> homes.of(queue.cluster(), partition.group()),
+        (home, promise) -> {
+          var own = new PromisedPart(home.group().number(), PromisedPart.ANY_GROUPS, accept);
+          ServiceResult<HomeVerdict> answer =
+              decide(home, promise.and(new Promise(Optional.empty(), List.of(own))));
+          partition.wakeWorkers();
+          return answer;
+        });
+  }
+
+  /** Publishes and commits, unless the commit's cursor is committed already. */
+  public ServiceResult<CommittedTransaction> commit(
+      TransactionRequest request, CommitRequest.ByConsumer read) {
+    String input =
+        switch (read) {
+          case CommitRequest.UpToCursor upTo -> upTo.cursor();
+          case CommitRequest.Offsets given ->
+              given.offsets().stream()
+                  .map(one -> one.partition() + "@" + one.offset() + one.metadata().orElse(""))
+                  .collect(Collectors.joining(","));
+          case CommitRequest.Position _ ->
+              throw new IllegalArgumentException("a position cannot tell a repetition");
+        };
+    return commit
+        .plan(read)
+        .then(
+            plan -> {
+              ServingCluster cluster = plan.found().cluster();
+              long commitBytes =
+                  (long) plan.partitions() * COMMIT_BYTES + (long) input.length() * ESCAPE_BYTES;
+              return run(
+                  cluster,
+                  request,
+                  input,
+                  _ -> homes.of(cluster, plan.found().consumer().group()),
+                  (home, promise) ->
+                      promise.sizeBytes() + commitBytes > AccumulatorLimits.MAX_SHARE_BYTES
+                              || commitBytes > CoordinatorRuntime.MOST_RECORD_BYTES
+                          ? tooLarge()
+                          : decide(home, promise, plan));
+            });
+  }
+
+  /**
+   * @param input what is finished, for the checksum of a sequence
+   */
+  private ServiceResult<CommittedTransaction> run(
+      ServingCluster cluster,
+      TransactionRequest request,
+      String input,
+      Function<List<PromisedPart>, TransactionCoordinator> homeOf,
+      BiFunction<TransactionCoordinator, Promise, ServiceResult<HomeVerdict>> decide) {
+    long startNanos = System.nanoTime();
+    if (request.cluster().filter(name -> !name.equals(cluster.name())).isPresent()) {
+      return ServiceResult.refused(
+          ServiceError.invalid("cluster", "the consumer belongs to cluster " + cluster.name()));
+    }
+    return produce
+        .prepare(cluster, request.events(), request.producer())
+        .then(
+            events -> {
+              Mark mark = new Mark(0, events.mark().checksum() + input.hashCode());
+              Optional<SequenceDedupToken> claim =
+                  request
+                      .producer()
+                      .map(
+                          one ->
+                              new SequenceDedupToken(
+                                  ProducerKey.ofHttp(one.producerId()),
+                                  one.sequence(),
+                                  Mark.START,
+                                  mark,
+                                  0));
+              return LeaderRetry.in(
+                  cluster,
+                  () ->
+                      events
+                          .parts()
+                          .then(
+                              parts -> {
+                                TransactionCoordinator home = homeOf.apply(parts);
+                                return admit(cluster, home, new Promise(claim, parts))
+                                    .then(promise -> decide.apply(home, promise))
+                                    .then(PublishAndCommit::committed)
+                                    .then(
+                                        ruled -> {
+                                          boolean isReadable =
+                                              home.keep(
+                                                  parts.stream().map(PromisedPart::group).toList(),
+                                                  startNanos + request.timeout().toNanos());
+                                          if (ruled.verdict() == DONE) {
+                                            count(events, startNanos);
+                                          }
+                                          return ServiceResult.ok(
+                                              new CommittedTransaction(
+                                                  isReadable,
+                                                  ruled.verdict() != DONE,
+                                                  ruled.commit()));
+                                        });
+                              }));
+            });
+  }
+
+  private void count(TransactionEvents events, long startNanos) {
+    events.countAsPublished();
+    homes.counts().count("committed", "http");
+    homes.counts().httpNanos().addSince(startNanos);
+  }
+
+  private static ServiceResult<Promise> admit(
+      ServingCluster cluster, TransactionCoordinator home, Promise promise) {
+    return home.state()
+        .then(
+            state -> {
+              if (state.promises().owedBytes() > MOST_OWED_BYTES) {
+                return ServiceResult.refused(
+                    ServiceError.of(
+                            ErrorCode.OVERLOADED,
+                            "too many events of transactions wait for their partitions")
+                        .retrySoon());
+              }
+              if (promise
+                  .claim()
+                  .filter(claim -> !state.hasMemoryFor(claim.producer()))
+                  .isPresent()) {
+                return ServiceResult.refused(
+                    ServiceError.of(
+                            ErrorCode.TOO_MANY_PRODUCERS,
+                            "there is no memory for one more producer")
+                        .retrySoon());
+              }
+              return home.group()
+                  .shortage()
+                  .map(ServiceError::diskFull)
+                  .or(cluster::allowTransactions)
+                  .<ServiceResult<Promise>>map(ServiceResult::refused)
+                  .orElse(ServiceResult.ok(promise));
+            });
+  }
+
+  private static ServiceResult<HomeVerdict> decide(TransactionCoordinator home, Promise promise) {
+    return promise.sizeBytes() > AccumulatorLimits.MAX_SHARE_BYTES
+        ? tooLarge()
+        : home.decide(promise)
+            .then(ruled -> ServiceResult.ok(new HomeVerdict(ruled.verdict(), Optional.empty())));
+  }
+
+  private static ServiceResult<HomeVerdict> decide(
+      TransactionCoordinator home, Promise promise, PlannedCommit plan) {
+    ServiceResult<GrantedValue<HomeVerdict>> answer =
+        home.state()
+            .then(
+                state -> {
+                  if (commitsByItself(home, plan.found())) {
+                    return ServiceResult.refused(
+                        ServiceError.invalid(
+                            "consumer_id",
+                            "this consumer commits by itself, and so before its transaction: create"
+                                + " it with auto_commit=false"));
+                  }
+                  return plan.runner()
+                      .decideWith(
+                          promise,
+                          context ->
+                              decision(
+                                  state.judge(promise.claim(), context.nowMs()), plan, context));
+                });
+    if (answer instanceof ServiceResult.Refused<?>(ServiceError refusal)
+        && refusal.code() == ErrorCode.COORDINATOR_CHANGED) {
+      return ServiceResult.refused(refusal.perhapsAppended());
+    }
+    // The first attempt of this sequence may have been under way during the decision.
+    return answer.then(
+        granted ->
+            ServiceResult.ok(
+                granted.value().verdict() == TransactionResult.ALREADY_COMMITTED
+                        && home.group()
+                            .ledHere()
+                            .filter(
+                                led ->
+                                    led.transactions().judge(promise.claim(), 0)
+                                        == TransactionResult.REPEATED)
+                            .isPresent()
+                    ? new HomeVerdict(TransactionResult.REPEATED, Optional.empty())
+                    : granted.value()));
+  }
+
+  private static boolean commitsByItself(TransactionCoordinator home, FoundConsumer found) {
+    return home.group()
+        .ledHere()
+        .flatMap(led -> led.groups().group(found.consumer().group()))
+        .flatMap(group -> group.member(found.memberId()))
+        .filter(member -> member.subscription().autoCommit())
+        .isPresent();
+  }
+
+  /**
+   * A cursor that raises no commit is granted too, so that its answer waits for the round that has
+   * committed it.
+   */
+  private static Decision<HomeVerdict> decision(
+      TransactionResult ofClaim, PlannedCommit plan, DecisionContext context) {
+    if (ofClaim != DONE) {
+      return new Decision<>(
+          List.of(), 0, new Decision.Granted<>(new HomeVerdict(ofClaim, Optional.empty())));
+    }
+    Decision<GroupReply.Committed> made = plan.decision().apply(context);
+    return switch (made.outcome()) {
+      case Decision.Denied<GroupReply.Committed>(var refusal) -> Decision.denied(refusal);
+      case Decision.Granted<GroupReply.Committed>(var reply) ->
+          new Decision<>(
+              made.records(),
+              made.sequence(),
+              new Decision.Granted<>(
+                  new HomeVerdict(
+                      made.records().isEmpty() ? TransactionResult.ALREADY_COMMITTED : DONE,
+                      Optional.of(plan.result(reply)))));
+    };
+  }
+
+  private static ServiceResult<HomeVerdict> committed(HomeVerdict ruled) {
+    return switch (ruled.verdict()) {
+      case DONE, REPEATED -> ServiceResult.ok(ruled);
+      case BUSY ->
+          ServiceResult.refused(
+              ServiceError.of(
+                      ErrorCode.NO_LEADER,
+                      "the transaction cannot be decided now: a backup begins, or the queue's"
+                          + " partition moves")
+                  .retrySoon());
+      case ALREADY_COMMITTED ->
+          ServiceResult.refused(
+              ErrorCode.ALREADY_COMMITTED,
+              "what was read is finished already, perhaps by an earlier attempt of this request: go"
+                  + " on");
+      case LEASE_LOST ->
+          ServiceResult.refused(
+              ErrorCode.LEASE_LOST,
+              "the lease no longer holds all its events: take the next ones");
+      case SEQUENCE_REUSED ->
+          ServiceResult.refused(
+              ErrorCode.SEQUENCE_REUSED,
+              "this producer has sent another transaction under this sequence");
+      case SEQUENCE_TOO_OLD ->
+          ServiceResult.refused(
+              ServiceError.of(ErrorCode.SEQUENCE_TOO_OLD, "what became of this sequence is forgotten")
+                  .perhapsAppended());
+      case NEEDS_ID, FENCED, UNKNOWN_ID, NOT_OPEN ->
+          throw new IllegalStateException("not the verdict on a promise: " + ruled);
+    };
+  }
+
+  private static <T> ServiceResult<T> tooLarge() {
+    return ServiceResult.refused(
+        ErrorCode.BATCH_TOO_LARGE,
+        "a transaction must fit into 3.5 MiB, with its compressed events and its commits");
+  }
+}

@@ -1,0 +1,209 @@
+package io.ottla.state.partition;
+
+import io.ottla.storage.log.LogReader;
+import io.ottla.storage.log.LogTimes;
+import io.ottla.storage.segment.BatchPosition;
+import io.ottla.storage.segment.LeaderEpochCache;
+import io.ottla.storage.segment.ReadResult;
+import io.ottla.storage.segment.ReadTarget;
+import io.ottla.storage.segment.SegmentDigest;
+import io.ottla.storage.segment.SegmentSummary;
+import io.ottla.storage.segment.TimedOffset;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.UUID;
+
+/** Reads the partitions of a store in this process. Thread-safe. */
+final class LocalPartitionReader implements PartitionReader {
+  private final DataGroupStateMachine store;
+  private final boolean isCommitted;
+
+  LocalPartitionReader(DataGroupStateMachine store, boolean isCommitted) {
+    this.isCommitted = isCommitted;
+    this.store = store;
+  }
+
+  @Override
+  public PartitionRead read(
+      UUID topicId, int partition, long offset, int maxBytes, ReadTarget target)
+      throws IOException {
+    PartitionReplica replica = store.find(topicId, partition);
+    if (replica == null) {
+      return new PartitionRead.NoSuchPartition();
+    }
+    try {
+      LogReader log = replica.log().reader();
+      return switch (isCommitted
+          ? log.readCommitted(offset, maxBytes, target)
+          : log.read(offset, maxBytes, target)) {
+        case ReadResult.Batches batches ->
+            new PartitionRead.Batches(batches.bytes(), replica.startOffset(), batches.endOffset());
+        case ReadResult.OutOfRange range ->
+            new PartitionRead.OutOfRange(range.startOffset(), range.endOffset());
+      };
+    } catch (IOException e) {
+      if (replica.isDropped()) {
+        return new PartitionRead.NoSuchPartition();
+      }
+      throw e;
+    }
+  }
+
+  @Override
+  public long sizeBytesFrom(UUID topicId, int partition, long offset) throws IOException {
+    PartitionReplica replica = store.find(topicId, partition);
+    try {
+      return replica == null ? 0 : replica.log().reader().sizeBytesFrom(offset);
+    } catch (IOException e) {
+      if (replica.isDropped()) {
+        return 0;
+      }
+      throw e;
+    }
+  }
+
+  @Override
+  public Optional<LeaderEpochCache.End> endOfEpoch(UUID topicId, int partition, int leaderEpoch) {
+    PartitionReplica replica = store.find(topicId, partition);
+    return replica == null
+        ? Optional.empty()
+        : Optional.of(replica.log().epochs().endOf(leaderEpoch, replica.endOffset()));
+  }
+
+  @Override
+  public int epochBefore(UUID topicId, int partition, long offset) {
+    PartitionReplica replica = store.find(topicId, partition);
+    return replica == null || offset <= 0 || offset > replica.endOffset()
+        ? -1
+        : replica.log().epochs().epochAt(offset - 1);
+  }
+
+  @Override
+  public OffsetLookup offsetForTimestamp(UUID topicId, int partition, long timestampMs)
+      throws IOException {
+    return lookUp(topicId, partition, times -> times.firstSince(timestampMs));
+  }
+
+  @Override
+  public OffsetLookup latestTimestamp(UUID topicId, int partition) throws IOException {
+    return lookUp(topicId, partition, LogTimes::latest);
+  }
+
+  /** Finds a record by its time. */
+  @FunctionalInterface
+  private interface TimeLookup {
+    Optional<TimedOffset> at(LogTimes times) throws IOException;
+  }
+
+  private OffsetLookup lookUp(UUID topicId, int partition, TimeLookup look) throws IOException {
+    PartitionReplica replica = store.find(topicId, partition);
+    if (replica == null) {
+      return new OffsetLookup.NoSuchPartition();
+    }
+    try {
+      long endOffset = replica.endOffset();
+      Optional<TimedOffset> found = look.at(replica.log().times());
+      if (found.isEmpty()) {
+        return new OffsetLookup.NoneYet(endOffset);
+      }
+      long offset = found.get().offset();
+      return new OffsetLookup.Found(
+          offset, found.get().timestampMs(), replica.log().epochs().epochAt(offset));
+    } catch (IOException e) {
+      if (replica.isDropped()) {
+        return new OffsetLookup.NoSuchPartition();
+      }
+      throw e;
+    }
+  }
+
+  @Override
+  public OptionalLong offsetNear(UUID topicId, int partition, long timestampMs) throws IOException {
+    PartitionReplica replica = store.find(topicId, partition);
+    if (replica == null) {
+      return OptionalLong.empty();
+    }
+    long endOffset = replica.endOffset();
+    return OptionalLong.of(replica.log().times().offsetNear(timestampMs).orElse(endOffset));
+  }
+
+  @Override
+  public OptionalLong firstTimestampMs(UUID topicId, int partition, long fromOffset)
+      throws IOException {
+    PartitionReplica replica = store.find(topicId, partition);
+    return replica == null
+        ? OptionalLong.empty()
+        : replica.log().times().firstTimestampMs(fromOffset);
+  }
+
+  @Override
+  public Optional<ByteBuffer> batchAt(UUID topicId, int partition, BatchPosition place)
+      throws IOException {
+    PartitionReplica replica = store.find(topicId, partition);
+    return replica == null ? Optional.empty() : replica.log().repair().batchAt(place);
+  }
+
+  @Override
+  public List<SegmentSummary> segments(UUID topicId, int partition) {
+    PartitionReplica replica = store.find(topicId, partition);
+    return replica == null ? List.of() : replica.segments();
+  }
+
+  @Override
+  public Optional<SegmentDigest> digest(UUID topicId, int partition, SegmentSummary upTo)
+      throws IOException {
+    PartitionReplica replica = store.find(topicId, partition);
+    return replica == null ? Optional.empty() : replica.repair().digest(upTo);
+  }
+
+  @Override
+  public Optional<Range> damageAt(UUID topicId, int partition, long offset) {
+    PartitionReplica replica = store.find(topicId, partition);
+    return replica == null
+        ? Optional.empty()
+        : replica.repair().knownDamage().stream()
+            .filter(damage -> damage.startOffset() <= offset && offset < damage.nextOffset())
+            .map(damage -> new Range(damage.startOffset(), damage.nextOffset()))
+            .max(Comparator.comparingLong(Range::startOffset));
+  }
+
+  @Override
+  public Optional<Range> range(UUID topicId, int partition) {
+    PartitionReplica replica = store.find(topicId, partition);
+    return replica == null
+        ? Optional.empty()
+        : Optional.of(new Range(replica.startOffset(), replica.endOffset()));
+  }
+
+  @Override
+  public long compactableBelow(UUID topicId, int partition) {
+    PartitionReplica replica = store.find(topicId, partition);
+    return replica == null ? 0 : replica.compactableBelow();
+  }
+
+  @Override
+  public Optional<Extent> extent(UUID topicId, int partition) {
+    PartitionReplica replica = store.find(topicId, partition);
+    return replica == null
+        ? Optional.empty()
+        : Optional.of(
+            new Extent(
+                replica.startOffset(),
+                replica.endOffset(),
+                replica.sizeBytes(),
+                store.directories().relativePath(replica.directoryName())));
+  }
+
+  @Override
+  public Optional<Range> stableRange(UUID topicId, int partition) {
+    return isCommitted
+        ? store
+            .partition(topicId, partition)
+            .map(replica -> new Range(replica.startOffset(), replica.stableOffset()))
+        : range(topicId, partition);
+  }
+}

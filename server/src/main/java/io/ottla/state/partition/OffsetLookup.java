@@ -1,0 +1,21 @@
+package io.ottla.state.partition;
+
+/** The result of looking up a time in a partition. Immutable. */
+public sealed interface OffsetLookup {
+  /**
+   * The first record at or after that time.
+   *
+   * @param timestampMs the record's own time
+   * @param leaderEpoch the epoch of the leader that appended it
+   */
+  record Found(long offset, long timestampMs, int leaderEpoch) implements OffsetLookup {}
+
+  /**
+   * The partition has no record at or after that time. {@code endOffset} is the offset of the next
+   * record.
+   */
+  record NoneYet(long endOffset) implements OffsetLookup {}
+
+  /** The partition is not here: it is not created yet, or it was deleted. */
+  record NoSuchPartition() implements OffsetLookup {}
+}

@@ -1,0 +1,18 @@
+package io.ottla.storage.archive;
+
+import java.util.List;
+
+/** The committed offsets of one consumer group, which are a line of a backup. Immutable. */
+public record GroupCommits(String group, List<BackedUpCommit> offsets) {
+  public GroupCommits {
+    offsets = List.copyOf(offsets);
+  }
+
+  /**
+   * A commit.
+   *
+   * @param offset the next offset to read, at most the partition's end in the backup
+   * @param metadata the reader's own text; empty if there is none
+   */
+  public record BackedUpCommit(String topic, int partition, long offset, String metadata) {}
+}
