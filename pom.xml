@@ -13,16 +13,15 @@
 
   <!-- A module may need only modules above it; ARCHITECTURE.md says what each one is. -->
   <modules>
-    <module>testkit</module>
-    <module>engine</module>
+    <module>qa/testkit</module>
+    <module>ratis-patch</module>
     <module>console</module>
     <module>server</module>
-    <module>server-tests</module>
-    <module>client</module>
-    <module>trial</module>
+    <module>clients/java</module>
+    <module>qa/tools</module>
     <module>cli</module>
-    <module>tests</module>
-    <module>conventions</module>
+    <module>qa/system-tests</module>
+    <module>qa/architecture</module>
   </modules>
 
   <properties>
@@ -90,11 +89,11 @@
   <dependencyManagement>
     <dependencies>
       <dependency><groupId>io.ottla</groupId><artifactId>ottla-testkit</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.ottla</groupId><artifactId>ottla-engine</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.ottla</groupId><artifactId>ottla-ratis-patch</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.ottla</groupId><artifactId>ottla-console</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.ottla</groupId><artifactId>ottla-server</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.ottla</groupId><artifactId>ottla-client</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.ottla</groupId><artifactId>ottla-trial</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.ottla</groupId><artifactId>ottla-tools</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.ottla</groupId><artifactId>ottla-cli</artifactId><version>${project.version}</version></dependency>
 
       <!-- The module `engine` has the classes of ratis-common, but for two. -->

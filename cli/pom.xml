@@ -24,7 +24,7 @@
 
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-testkit</artifactId><scope>test</scope></dependency>
     <!-- The other programs, whose options completion knows. -->
-    <dependency><groupId>io.ottla</groupId><artifactId>ottla-trial</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.ottla</groupId><artifactId>ottla-tools</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>

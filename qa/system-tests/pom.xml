@@ -1,0 +1,75 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.ottla</groupId>
+    <artifactId>ottla</artifactId>
+    <version>1.0.0-rc.1</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+
+  <artifactId>ottla-system-tests</artifactId>
+  <name>Ottla tests</name>
+  <description>The packaged server as a process, tried from outside: by curl, a browser, the client library, Kafka's clients and kills.</description>
+
+  <dependencies>
+    <!-- The server that the tests start as a process of its own. -->
+    <dependency><groupId>io.ottla</groupId><artifactId>ottla-server</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.ottla</groupId><artifactId>ottla-testkit</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.ottla</groupId><artifactId>ottla-client</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
+    <!-- The browser's driver has 200 MB. Only the profile `browser` has it. -->
+    <dependency>
+      <groupId>com.microsoft.playwright</groupId><artifactId>playwright</artifactId><scope>test</scope>
+      <exclusions><exclusion><groupId>com.microsoft.playwright</groupId><artifactId>driver-bundle</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>com.deque.html.axe-core</groupId><artifactId>playwright</artifactId><scope>test</scope>
+      <exclusions><exclusion><groupId>com.microsoft.playwright</groupId><artifactId>driver-bundle</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency><groupId>com.deque.html.axe-core</groupId><artifactId>dequeutilites</artifactId><scope>test</scope></dependency>
+  </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <configuration>
+          <compilerArgs combine.children="append">
+            <!-- There are no main classes, and javac would warn that their directory is missing. -->
+            <arg>-Xlint:-path</arg>
+          </compilerArgs>
+        </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-failsafe-plugin</artifactId>
+        <configuration>
+          <systemPropertyVariables>
+            <ottla.server.target>${project.basedir}/../../server/target</ottla.server.target>
+          </systemPropertyVariables>
+          <excludes combine.children="append">
+            <!-- These need other people's programs: `.ci/console` and `.ci/clients` install them, and run the tests. -->
+            <exclude>io/ottla/browser/**, io/ottla/compatibility/**</exclude>
+          </excludes>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
+
+  <profiles>
+    <profile>
+      <id>browser</id>
+      <dependencies>
+        <dependency><groupId>com.microsoft.playwright</groupId><artifactId>driver-bundle</artifactId><scope>test</scope></dependency>
+      </dependencies>
+    </profile>
+  </profiles>
+</project>
