@@ -2,12 +2,12 @@ package io.ottla.replication;
 
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaFiles;
-import io.ottla.replication.journal.AckWatermarks;
 import io.ottla.replication.journal.AckWatermark;
+import io.ottla.replication.journal.AckWatermarks;
 import io.ottla.replication.journal.VoteFile;
+import io.ottla.replication.replica.GroupReplica;
 import io.ottla.replication.transport.RaftBrokerConfig;
 import io.ottla.replication.transport.VoteGuard;
-import io.ottla.replication.replica.GroupReplica;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -46,7 +46,8 @@ final class AckWatermarkWriter {
   /**
    * @param hosted a live view of the broker's replicas that take part
    */
-  AckWatermarkWriter(RaftBrokerConfig config, AckWatermarks notes, Collection<HostedReplica> hosted) {
+  AckWatermarkWriter(
+      RaftBrokerConfig config, AckWatermarks notes, Collection<HostedReplica> hosted) {
     this.config = config;
     this.notes = notes;
     this.hosted = hosted;
@@ -124,7 +125,8 @@ final class AckWatermarkWriter {
     return true;
   }
 
-  private AckWatermark note(GroupReplica replica, AckWatermark before, TermIndex end) throws IOException {
+  private AckWatermark note(GroupReplica replica, AckWatermark before, TermIndex end)
+      throws IOException {
     int number = replica.spec().number();
     AckWatermark note = before.withEnd(AckWatermark.later(before.end(), end));
     long term = replica.status().term();

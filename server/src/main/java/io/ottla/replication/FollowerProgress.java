@@ -1,9 +1,9 @@
 package io.ottla.replication;
 
 import io.ottla.replication.api.ReplicaStatus;
+import io.ottla.replication.replica.GroupReplica;
 import io.ottla.replication.transport.BrokerLink;
 import io.ottla.replication.transport.ClusterNetwork;
-import io.ottla.replication.replica.GroupReplica;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -14,7 +14,8 @@ import java.util.TreeMap;
  * @param knowsLeader whether the replica has a leader, which may be itself
  * @param others the status of each other member, by broker
  */
-record FollowerProgress(ReplicaStatus own, boolean knowsLeader, Map<Integer, ReplicaStatus> others) {
+record FollowerProgress(
+    ReplicaStatus own, boolean knowsLeader, Map<Integer, ReplicaStatus> others) {
   /** Looks at a replica, and at what the other members have last said. Never blocks. */
   static FollowerProgress of(GroupReplica replica, ClusterNetwork network) {
     int group = replica.spec().number();

@@ -1,8 +1,8 @@
 package io.ottla.replication;
 
 import io.ottla.replication.api.ReplicaStatus;
-import io.ottla.replication.transport.ReplicaSource.Needed;
 import io.ottla.replication.replica.GroupReplica;
+import io.ottla.replication.transport.ReplicaSource.Needed;
 import java.util.OptionalLong;
 import org.apache.ratis.server.protocol.TermIndex;
 

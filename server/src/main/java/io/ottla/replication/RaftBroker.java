@@ -12,19 +12,19 @@ import io.ottla.replication.api.ReplicaFiles;
 import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.api.ReplicatedState;
 import io.ottla.replication.api.ReplicatedState.LostReplicaException;
-import io.ottla.replication.journal.AckWatermarks;
 import io.ottla.replication.journal.AckWatermark;
-import io.ottla.replication.transport.BrokerLink;
-import io.ottla.replication.transport.ClusterNetwork;
-import io.ottla.replication.transport.LeaderBalancer;
-import io.ottla.replication.transport.LeadershipTransfer;
-import io.ottla.replication.transport.RaftBrokerConfig;
-import io.ottla.replication.transport.FastFailover;
-import io.ottla.replication.transport.VoteGuard;
+import io.ottla.replication.journal.AckWatermarks;
 import io.ottla.replication.rebuild.ReplicaRebuild;
 import io.ottla.replication.rebuild.ReplicaRebuilds;
 import io.ottla.replication.rebuild.ReplicaRebuilds.Unhosted;
 import io.ottla.replication.replica.GroupReplica;
+import io.ottla.replication.transport.BrokerLink;
+import io.ottla.replication.transport.ClusterNetwork;
+import io.ottla.replication.transport.FastFailover;
+import io.ottla.replication.transport.LeaderBalancer;
+import io.ottla.replication.transport.LeadershipTransfer;
+import io.ottla.replication.transport.RaftBrokerConfig;
+import io.ottla.replication.transport.VoteGuard;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -107,7 +107,8 @@ public final class RaftBroker implements AutoCloseable {
       throws IOException {
     try {
       config.disk().createDirectories(config.directory());
-      AckWatermarks notes = AckWatermarks.open(config.disk(), config.directory(), config.brokerId());
+      AckWatermarks notes =
+          AckWatermarks.open(config.disk(), config.directory(), config.brokerId());
       return start(new RaftBroker(config, notes, stateOfGroup, onFailed), config);
     } finally {
       config.network().startEnded(config.brokerId());
@@ -346,7 +347,8 @@ public final class RaftBroker implements AutoCloseable {
       }
       found.replica().abandon();
       found.replica().expectClose();
-      return new Unhosted(owned, AckWatermark.later(started().remove(found.replica()), acked), false);
+      return new Unhosted(
+          owned, AckWatermark.later(started().remove(found.replica()), acked), false);
     }
 
     @Override
@@ -466,7 +468,8 @@ public final class RaftBroker implements AutoCloseable {
     ClusterNetwork network = config.network();
     network.leave(link);
     for (GroupSpec spec : led) {
-      Thread.startVirtualThread(() -> FastFailover.begin(network, spec, network.peerId(brokerId())));
+      Thread.startVirtualThread(
+          () -> FastFailover.begin(network, spec, network.peerId(brokerId())));
     }
   }
 

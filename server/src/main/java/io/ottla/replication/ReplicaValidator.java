@@ -5,11 +5,11 @@ import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.CheckpointStore;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaFiles;
-import io.ottla.replication.journal.AckWatermarks;
-import io.ottla.replication.journal.TruncationMarker;
 import io.ottla.replication.journal.AckWatermark;
+import io.ottla.replication.journal.AckWatermarks;
 import io.ottla.replication.journal.JournalScan;
 import io.ottla.replication.journal.JournalStatus;
+import io.ottla.replication.journal.TruncationMarker;
 import io.ottla.replication.journal.VoteFile;
 import io.ottla.replication.transport.RaftBrokerConfig;
 import io.ottla.replication.transport.VoteGuard;
@@ -97,8 +97,8 @@ public final class ReplicaValidator {
     return new Judgement(Optional.empty(), newest, judged.end(), unsure && !alone);
   }
 
-  private Optional<String> lossByNotes(GroupSpec spec, JournalStatus judged, Optional<Checkpoint> newest)
-      throws IOException {
+  private Optional<String> lossByNotes(
+      GroupSpec spec, JournalStatus judged, Optional<Checkpoint> newest) throws IOException {
     Optional<TermIndex> noted = notes.of(spec.id()).map(AckWatermark::end);
     TermIndex acked = votes.mayHaveAcked(spec.number(), config.brokerId());
     if (judged.end().compareTo(acked) < 0 && !wasCut(spec, judged.end(), acked)) {

@@ -1,10 +1,10 @@
 package io.ottla.server;
 
-import io.ottla.security.authentication.Principal;
 import io.ottla.http.handler.audit.AuditEntry;
 import io.ottla.http.handler.metrics.KafkaStats;
 import io.ottla.kafka.server.Audit;
 import io.ottla.kafka.server.KafkaServer;
+import io.ottla.security.authentication.Principal;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Map;

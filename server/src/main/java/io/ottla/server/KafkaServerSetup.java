@@ -1,20 +1,20 @@
 package io.ottla.server;
 
-import io.ottla.security.tls.TlsIdentity;
-import io.ottla.service.Services;
-import io.ottla.cluster.runtime.Cluster;
-import io.ottla.cluster.runtime.Deployment;
-import io.ottla.cluster.membership.NodeConfig;
+import io.ottla.cluster.api.BrokerEndpoint;
 import io.ottla.cluster.listener.AdvertisedAddress;
 import io.ottla.cluster.listener.KafkaAddress;
-import io.ottla.cluster.api.BrokerEndpoint;
+import io.ottla.cluster.membership.NodeConfig;
+import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.Deployment;
 import io.ottla.http.server.HttpServer;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.kafka.server.BrokerPorts;
 import io.ottla.kafka.server.KafkaListener;
 import io.ottla.kafka.server.KafkaServer;
+import io.ottla.security.tls.TlsIdentity;
 import io.ottla.server.config.Configuration;
 import io.ottla.server.config.Settings;
+import io.ottla.service.Services;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -108,7 +108,8 @@ final class KafkaServerSetup implements AutoCloseable {
             ? new KafkaAddress(host, set.get(), usualPort)
             : new KafkaAddress(host, advertised.choose(), usualPort);
     if (usualPort.isPresent()) {
-      for (String told : address.advertised().stream().map(AdvertisedAddress::host).distinct().toList()) {
+      for (String told :
+          address.advertised().stream().map(AdvertisedAddress::host).distinct().toList()) {
         Optional<String> warning = advertised.warning(told);
         if (warning.isPresent()) {
           LOG.warn("{}", warning.get());

@@ -1,13 +1,13 @@
 package io.ottla.server;
 
-import io.ottla.security.token.Tokens;
 import io.ottla.cluster.membership.NodeConfig;
 import io.ottla.cluster.membership.Nodes;
-import io.ottla.platform.disk.SystemDisk;
 import io.ottla.http.server.HttpServer;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.rpc.PeerFiles;
 import io.ottla.replication.rpc.PeerTls;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.security.token.Tokens;
 import io.ottla.server.config.Configuration;
 import io.ottla.server.config.Settings;
 import java.io.IOException;

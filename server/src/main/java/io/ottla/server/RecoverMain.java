@@ -1,9 +1,9 @@
 package io.ottla.server;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.cluster.runtime.RecoverDeployment;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;

@@ -1,18 +1,18 @@
 package io.ottla.server;
 
+import io.ottla.http.server.HttpServer;
+import io.ottla.http.wire.head.AllowedOrigins;
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.authentication.Authenticator;
-import io.ottla.security.authentication.ClientCertificates;
 import io.ottla.security.authentication.AuthenticatorChain;
-import io.ottla.security.tls.TlsFiles;
-import io.ottla.security.tls.TlsIdentity;
+import io.ottla.security.authentication.ClientCertificates;
 import io.ottla.security.oidc.IdentityProvider;
 import io.ottla.security.oidc.ProviderConfig;
+import io.ottla.security.tls.TlsFiles;
+import io.ottla.security.tls.TlsIdentity;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.TokenRegistry;
 import io.ottla.security.token.Tokens;
-import io.ottla.platform.disk.SystemDisk;
-import io.ottla.http.wire.head.AllowedOrigins;
-import io.ottla.http.server.HttpServer;
 import io.ottla.server.config.Configuration;
 import io.ottla.server.config.Settings;
 import java.io.IOException;
@@ -89,7 +89,9 @@ final class SecuritySetup implements AutoCloseable {
     boolean isGuarded = !authenticators.isEmpty() || certificates.isPresent();
     security =
         new HttpServer.Security(
-            isGuarded ? AuthenticatorChain.guardedBy(authenticators, certificates) : AuthenticatorChain.OPEN,
+            isGuarded
+                ? AuthenticatorChain.guardedBy(authenticators, certificates)
+                : AuthenticatorChain.OPEN,
             tokens,
             tls,
             new AllowedOrigins(

@@ -1,10 +1,10 @@
 package io.ottla.server;
 
-import io.ottla.security.token.TokenReplicator;
-import io.ottla.security.token.TokenFile;
-import io.ottla.security.token.TokenRefusedException;
 import io.ottla.cluster.api.PeerQueries.NodeOrder;
 import io.ottla.platform.disk.Disk;
+import io.ottla.security.token.TokenFile;
+import io.ottla.security.token.TokenRefusedException;
+import io.ottla.security.token.TokenReplicator;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

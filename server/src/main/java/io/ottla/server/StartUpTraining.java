@@ -1,7 +1,7 @@
 package io.ottla.server;
 
-import io.ottla.platform.disk.SystemDisk;
 import io.ottla.kafka.warmup.KafkaLoad;
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.server.config.Configuration;
 import io.ottla.server.config.InvalidConfigurationException;
 import io.ottla.server.config.SettingFlags;

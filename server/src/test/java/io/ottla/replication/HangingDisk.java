@@ -1,7 +1,7 @@
 package io.ottla.replication;
 
-import io.ottla.platform.disk.Disk;
 import io.ottla.platform.concurrent.Uninterrupted;
+import io.ottla.platform.disk.Disk;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;

@@ -247,7 +247,8 @@ class RebuildTest {
   }
 
   private static Optional<TermIndex> notedOfItself(TestCluster cluster, int id) throws IOException {
-    return AckWatermarks.look(cluster.disk, cluster.brokerDirectory(id), cluster.network.spec(1).id())
+    return AckWatermarks.look(
+            cluster.disk, cluster.brokerDirectory(id), cluster.network.spec(1).id())
         .map(note -> note.members().get(id));
   }
 

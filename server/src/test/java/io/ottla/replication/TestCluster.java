@@ -2,9 +2,9 @@ package io.ottla.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;

@@ -26,7 +26,8 @@ class WatchdogTest {
 
   private Watchdog watchdog() {
     WatchedWork work = new WatchedWork("key", "work", () -> step, Watchdog.LOOKS, told::add);
-    return new Watchdog(1, Duration.ofHours(1), IdleTracker.CONSTANT, () -> List.of(work), () -> {});
+    return new Watchdog(
+        1, Duration.ofHours(1), IdleTracker.CONSTANT, () -> List.of(work), () -> {});
   }
 
   private static void look(Watchdog watchdog, int times) {

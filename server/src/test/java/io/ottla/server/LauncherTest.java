@@ -120,7 +120,9 @@ class LauncherTest {
 
     assertThat(printedBy(serve(Map.of()))).contains("-Dottla.version=1.0.0-rc.1 ");
 
-    assertThat(work.resolve("target/ottla-build.log")).content().contains("-pl server,cli,qa/tools ");
+    assertThat(work.resolve("target/ottla-build.log"))
+        .content()
+        .contains("-pl server,cli,qa/tools ");
   }
 
   /**

@@ -3,14 +3,14 @@ package io.ottla.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.authorization.Permissions.Role;
-import io.ottla.security.token.TokenReplicator.NotAgreedException;
 import io.ottla.security.token.Token;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.TokenRefusedException;
+import io.ottla.security.token.TokenReplicator.NotAgreedException;
 import io.ottla.security.token.Tokens;
-import io.ottla.platform.disk.SystemDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

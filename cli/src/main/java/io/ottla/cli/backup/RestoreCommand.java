@@ -1,8 +1,5 @@
 package io.ottla.cli.backup;
 
-import io.ottla.storage.archive.BackupHeader;
-import io.ottla.storage.archive.BackupReader;
-import io.ottla.storage.archive.DamagedBackupException;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Console;
@@ -11,6 +8,9 @@ import io.ottla.cli.terminal.Names;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.RestoredBackup;
 import io.ottla.client.admin.TopicDescription;
+import io.ottla.storage.archive.BackupHeader;
+import io.ottla.storage.archive.BackupReader;
+import io.ottla.storage.archive.DamagedBackupException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.ottla.cli.backup;
 
+import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.storage.archive.BackupContent;
 import io.ottla.storage.archive.BackupHeader;
 import io.ottla.storage.archive.BackupManifest;
 import io.ottla.storage.archive.BackupReader;
 import io.ottla.storage.archive.DamagedBackupException;
 import io.ottla.storage.archive.GroupCommits;
-import io.ottla.cli.terminal.CommandFailure;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;

@@ -1,11 +1,11 @@
 package io.ottla.cli.token;
 
-import io.ottla.security.tls.CertificateAuthority;
-import io.ottla.security.tls.HostNames;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.security.tls.CertificateAuthority;
+import io.ottla.security.tls.HostNames;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

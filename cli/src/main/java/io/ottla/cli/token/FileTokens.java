@@ -1,5 +1,10 @@
 package io.ottla.cli.token;
 
+import io.ottla.cli.terminal.CommandFailure;
+import io.ottla.client.admin.NewToken;
+import io.ottla.client.admin.TokenDescription;
+import io.ottla.client.admin.TokenLimits;
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Grant;
 import io.ottla.security.authorization.Permissions;
@@ -10,11 +15,6 @@ import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.TokenRefusedException;
 import io.ottla.security.token.Tokens;
 import io.ottla.security.token.Tokens.Created;
-import io.ottla.cli.terminal.CommandFailure;
-import io.ottla.client.admin.NewToken;
-import io.ottla.client.admin.TokenDescription;
-import io.ottla.client.admin.TokenLimits;
-import io.ottla.platform.disk.SystemDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
-import io.ottla.security.tls.Pem;
 import io.ottla.cli.documents.ShellSession;
+import io.ottla.security.tls.Pem;
 import io.ottla.testkit.Chromium;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Comparator.comparingInt;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.Tokens;
-import io.ottla.platform.disk.SystemDisk;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.Golden;
 import io.ottla.testkit.ServerProcess;

@@ -10,8 +10,8 @@ import java.util.Arrays;
 import java.util.HexFormat;
 
 /**
- * A text that a test makes, and that must equal its file in {@code qa/testkit/golden}. The files hold
- * what users and their disks rely on. One owner at a time.
+ * A text that a test makes, and that must equal its file in {@code qa/testkit/golden}. The files
+ * hold what users and their disks rely on. One owner at a time.
  *
  * <p>No test changes a golden file. A text that differs is left in {@code target/golden}, for a
  * person to read and perhaps to copy.

@@ -1,9 +1,9 @@
 package io.ottla.cluster.api;
 
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.Member;
 import java.util.List;
@@ -17,7 +17,8 @@ import java.util.Optional;
  */
 public record AuthorizationContext(Permissions rights, Action action) {
   /** The permit of the server itself, and of everybody while there is no authentication. */
-  public static final AuthorizationContext UNLIMITED = new AuthorizationContext(Permissions.ALL, Action.ADMINISTER);
+  public static final AuthorizationContext UNLIMITED =
+      new AuthorizationContext(Permissions.ALL, Action.ADMINISTER);
 
   /** Returns whether this permit covers everything. */
   public boolean isUnlimited() {
@@ -72,7 +73,8 @@ public record AuthorizationContext(Permissions rights, Action action) {
    *
    * @param group the group; empty if there is none, or if the consumer names none
    */
-  public Optional<ServiceError> refusalOfTopic(String cluster, String topic, Optional<String> group) {
+  public Optional<ServiceError> refusalOfTopic(
+      String cluster, String topic, Optional<String> group) {
     Optional<String> named = group.flatMap(AuthorizationContext::named);
     if (rights.allow(action, Optional.of(cluster), Optional.of(topic), named)) {
       return Optional.empty();

@@ -1,7 +1,7 @@
 package io.ottla.cluster.api;
 
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import java.util.List;
 import java.util.Optional;
 
@@ -9,7 +9,8 @@ import java.util.Optional;
  * A directory as one caller sees it. Names that the caller's rights do not cover are refused,
  * whether or not there is such a thing. Immutable.
  */
-public record AuthorizedDirectory(TopicDirectory all, AuthorizationContext permit) implements TopicDirectory {
+public record AuthorizedDirectory(TopicDirectory all, AuthorizationContext permit)
+    implements TopicDirectory {
   @Override
   public ServiceResult<ServingCluster> cluster(Optional<String> cluster) {
     Optional<ServiceError> forbidden = cluster.flatMap(permit::refusal);
@@ -34,7 +35,9 @@ public record AuthorizedDirectory(TopicDirectory all, AuthorizationContext permi
   }
 
   private static <T> ServiceResult<T> orRefused(T found, Optional<ServiceError> refusal) {
-    return refusal.<ServiceResult<T>>map(ServiceResult::refused).orElseGet(() -> ServiceResult.ok(found));
+    return refusal
+        .<ServiceResult<T>>map(ServiceResult::refused)
+        .orElseGet(() -> ServiceResult.ok(found));
   }
 
   /** Returns the named cluster, or else the only one that the caller's rights cover. */

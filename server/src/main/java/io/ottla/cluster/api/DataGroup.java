@@ -1,13 +1,13 @@
 package io.ottla.cluster.api;
 
 import io.ottla.cluster.append.Accumulator;
-import io.ottla.state.partition.DataCommand.OfTransaction;
-import io.ottla.state.partition.LeaderReplica;
-import io.ottla.state.partition.CommandResult;
-import io.ottla.state.partition.PartitionReader;
-import io.ottla.state.transaction.TransactionCommand;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
+import io.ottla.state.partition.CommandResult;
+import io.ottla.state.partition.DataCommand.OfTransaction;
+import io.ottla.state.partition.LeaderReplica;
+import io.ottla.state.partition.PartitionReader;
+import io.ottla.state.transaction.TransactionCommand;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

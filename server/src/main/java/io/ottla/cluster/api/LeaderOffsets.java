@@ -1,8 +1,8 @@
 package io.ottla.cluster.api;
 
-import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.partition.PartitionReader;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -30,7 +30,8 @@ public record LeaderOffsets(
    * Returns such bounds for offsets that a client names, after it has waited for the proofs of
    * these partitions.
    */
-  public static LeaderOffsets proven(ServingCluster cluster, Collection<TopicPartition> partitions) {
+  public static LeaderOffsets proven(
+      ServingCluster cluster, Collection<TopicPartition> partitions) {
     long nowNanos = System.nanoTime();
     partitions.stream()
         .flatMap(one -> TopicsSnapshot.dataGroup(cluster, one).stream())

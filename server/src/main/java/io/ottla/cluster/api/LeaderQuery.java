@@ -1,6 +1,6 @@
 package io.ottla.cluster.api;
 
-import io.ottla.state.producer.IdWindow;
+import io.ottla.state.group.model.GroupTable;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.OffsetLookup;
 import io.ottla.state.partition.PartitionConfig;
@@ -8,12 +8,12 @@ import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.partition.PartitionReplica;
 import io.ottla.state.partition.StoreTransactions;
+import io.ottla.state.producer.IdWindow;
+import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.transaction.OpenTransactions.FirstWrite;
 import io.ottla.state.transaction.OpenTransactions.OpenTransaction;
 import io.ottla.state.transaction.TransactionalId;
-import io.ottla.state.queue.QueueCommand.QueueRules;
-import io.ottla.state.queue.QueueTable.QueueKey;
-import io.ottla.state.group.model.GroupTable;
 import io.ottla.storage.log.LogTransactions.TransactionRange;
 import io.ottla.storage.segment.BatchPosition;
 import io.ottla.storage.segment.SegmentDigest;
@@ -60,8 +60,7 @@ public sealed interface LeaderQuery<T> {
   /**
    * The answers of some partitions of a queue, in their order; empty where the queue is not open.
    */
-  record AboutQueue<A>(
-      List<QueueKey> keys, QueueRules rules, long clockMs, QueueQuery<A> question)
+  record AboutQueue<A>(List<QueueKey> keys, QueueRules rules, long clockMs, QueueQuery<A> question)
       implements LeaderQuery<List<Optional<A>>> {
     @Override
     public List<Optional<A>> of(LeaderReplica led) {
@@ -134,8 +133,7 @@ public sealed interface LeaderQuery<T> {
     }
   }
 
-  record IdsBelow(PartitionId id, long endOffset)
-      implements LeaderQuery<List<IdWindow.Snapshot>> {
+  record IdsBelow(PartitionId id, long endOffset) implements LeaderQuery<List<IdWindow.Snapshot>> {
     @Override
     public List<IdWindow.Snapshot> of(LeaderReplica led) {
       return led.idsBelow(id, endOffset);
@@ -192,7 +190,8 @@ public sealed interface LeaderQuery<T> {
     }
   }
 
-  record BatchAt(PartitionId id, BatchPosition place) implements ReaderQuestion<Optional<ByteBuffer>> {
+  record BatchAt(PartitionId id, BatchPosition place)
+      implements ReaderQuestion<Optional<ByteBuffer>> {
     @Override
     public Optional<ByteBuffer> of(LeaderReplica led) throws IOException {
       return led.reader().batchAt(id.topicId(), id.partition(), place);

@@ -1,9 +1,9 @@
 package io.ottla.cluster.api;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.partition.PartitionId;
 import java.time.Duration;
 import java.util.List;
@@ -57,8 +57,7 @@ public final class LeaderRetry {
     long startNanos = System.nanoTime();
     Predicate<ServiceResult<T>> isLost =
         last ->
-            (isRefused(last, ErrorCode.NO_LEADER)
-                    || isRefused(last, ErrorCode.COORDINATOR_CHANGED))
+            (isRefused(last, ErrorCode.NO_LEADER) || isRefused(last, ErrorCode.COORDINATOR_CHANGED))
                 && mayRepeat.getAsBoolean();
     ServiceResult<T> answer = ask.get();
     return isLost.test(answer) && hasTime(startNanos)

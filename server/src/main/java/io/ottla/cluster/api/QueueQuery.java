@@ -1,10 +1,10 @@
 package io.ottla.cluster.api;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import io.ottla.state.queue.DeliveryRange;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueState;
 import io.ottla.state.queue.QueueState.QueueCounts;
-import io.ottla.state.queue.DeliveryRange;
 import java.util.List;
 
 /**

@@ -1,14 +1,14 @@
 package io.ottla.cluster.api;
 
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
+import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.state.group.decision.GroupMemoryLimit;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.Topic;
-import io.ottla.replication.api.ReplicationGroup.Leadership;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

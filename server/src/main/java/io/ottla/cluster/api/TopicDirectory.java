@@ -1,7 +1,7 @@
 package io.ottla.cluster.api;
 
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.concurrent.IdleTracker;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.Topic;
 import java.util.List;
 import java.util.Optional;
@@ -61,7 +61,8 @@ public interface TopicDirectory {
    *
    * @param group empty for a consumer that names none
    */
-  default ServiceResult<TopicRef> topicIn(Optional<String> cluster, String topic, Optional<String> group) {
+  default ServiceResult<TopicRef> topicIn(
+      Optional<String> cluster, String topic, Optional<String> group) {
     return topic(cluster, topic)
         .then(
             found ->

@@ -106,7 +106,8 @@ final class AppendQueue {
    * @throws InterruptedException if the thread is interrupted while it waits; the item that it
    *     waits for and those behind it are not added
    */
-  void addInTurn(List<? extends PendingItem> items, long deadlineNanos) throws InterruptedException {
+  void addInTurn(List<? extends PendingItem> items, long deadlineNanos)
+      throws InterruptedException {
     int admitted = 0;
     boolean wake;
     synchronized (lock) {

@@ -33,7 +33,8 @@ public final class PendingAppend extends PendingItem {
   private volatile @Nullable CommandResult outcome;
   private volatile @Nullable Thread waiter;
 
-  PendingAppend(Accumulator accumulator, PartitionAppend share, int sizeBytes, @Nullable ByteBuffer batch) {
+  PendingAppend(
+      Accumulator accumulator, PartitionAppend share, int sizeBytes, @Nullable ByteBuffer batch) {
     this.accumulator = accumulator;
     this.share = share;
     this.sizeBytes = sizeBytes;

@@ -1,16 +1,16 @@
 package io.ottla.cluster.forwarding;
 
+import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.membership.BrokersStatus;
 import io.ottla.cluster.membership.BrokersStatus.ClusterWord;
 import io.ottla.cluster.membership.Nodes;
-import io.ottla.cluster.api.ServingCluster;
-import io.ottla.state.partition.PartitionReader;
 import io.ottla.platform.concurrent.Loop;
 import io.ottla.platform.concurrent.ReadBarrier;
-import io.ottla.state.metadata.ClusterView;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.transport.ClusterNetwork;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.partition.PartitionReader;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -68,7 +68,9 @@ public final class ClusterLeaders implements AutoCloseable {
 
   /** Adds the next group of the network. One thread at a time. */
   public void add(GroupSpec spec) {
-    var group = new ForwardingReplicationGroup(network.ledGroup(spec.number()), nodes, "leader/" + spec.id());
+    var group =
+        new ForwardingReplicationGroup(
+            network.ledGroup(spec.number()), nodes, "leader/" + spec.id());
     groups.add(group);
     if (spec.number() > 0) {
       dataGroups.add(new RemoteDataGroup(group, cluster, () -> followers.apply(spec.number())));

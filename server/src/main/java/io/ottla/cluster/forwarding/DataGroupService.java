@@ -2,20 +2,20 @@ package io.ottla.cluster.forwarding;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ottla.cluster.forwarding.LeaderRpc.ChangesRequest;
-import io.ottla.cluster.forwarding.LeaderRpc.ReadRequest;
-import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.forwarding.LeaderRpc.ChangesRequest;
+import io.ottla.cluster.forwarding.LeaderRpc.ReadRequest;
+import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.DataCommand;
 import io.ottla.state.partition.DataEntryCodec;
 import io.ottla.state.partition.LeaderReplica;
-import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
+import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.storage.record.CorruptBatchException;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -40,7 +40,8 @@ final class DataGroupService extends LeaderService {
   private final ServingCluster cluster;
   private final PartitionChangeTracker ledger;
 
-  DataGroupService(ForwardingReplicationGroup group, ServingCluster cluster, PartitionChangeTracker ledger) {
+  DataGroupService(
+      ForwardingReplicationGroup group, ServingCluster cluster, PartitionChangeTracker ledger) {
     super(group);
     this.cluster = cluster;
     this.ledger = ledger;
@@ -82,13 +83,15 @@ final class DataGroupService extends LeaderService {
         && !(cluster.hasMemoryForDelays(runs)
             && led.queues().hasRoomForDelays(append.topicId(), append.partition(), runs))) {
       return Optional.of(
-          new CommandResult.NotAppended(CommandResult.Reason.TOO_MANY_DELAYED, "too many events are delayed"));
+          new CommandResult.NotAppended(
+              CommandResult.Reason.TOO_MANY_DELAYED, "too many events are delayed"));
     }
     return append.claim().orElse(null) instanceof SequenceDedupToken claim
             && !led.hasRoomFor(append.topicId(), append.partition(), claim.producer())
         ? Optional.of(
             new CommandResult.NotAppended(
-                CommandResult.Reason.TOO_MANY_PRODUCERS, "there is no memory for one more producer"))
+                CommandResult.Reason.TOO_MANY_PRODUCERS,
+                "there is no memory for one more producer"))
         : Optional.empty();
   }
 

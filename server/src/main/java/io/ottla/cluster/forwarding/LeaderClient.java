@@ -1,9 +1,9 @@
 package io.ottla.cluster.forwarding;
 
 import io.ottla.cluster.forwarding.LeaderRpc.RoundAnswer;
-import io.ottla.replication.rpc.PeerConnection;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.rpc.PeerConnection;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.SocketException;

@@ -1,10 +1,10 @@
 package io.ottla.cluster.forwarding;
 
+import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.rpc.Frame;
+import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.PartitionId;
-import io.ottla.state.metadata.MetadataResult;
-import io.ottla.replication.rpc.Frame;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;

@@ -1,11 +1,11 @@
 package io.ottla.cluster.forwarding;
 
 import io.ottla.cluster.forwarding.LeaderRpc.RoundAnswer;
+import io.ottla.replication.api.ReplicationGroup;
+import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.rpc.Frame;
 import io.ottla.replication.rpc.PeerService;
 import io.ottla.replication.rpc.PeerService.Answers;
-import io.ottla.replication.api.ReplicationGroup;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 

@@ -1,11 +1,11 @@
 package io.ottla.cluster.forwarding;
 
 import io.ottla.cluster.forwarding.LeaderRpc.ChangesRequest;
-import io.ottla.state.metadata.MetadataStateMachine;
-import io.ottla.state.metadata.ClusterView;
-import io.ottla.state.metadata.MetadataCodec;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.MetadataCodec;
+import io.ottla.state.metadata.MetadataStateMachine;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -40,7 +40,8 @@ final class MetadataFeed extends LeaderService {
 
   private record MetadataChanges(Optional<ByteBuffer> whole, List<Entry> entries) {}
 
-  MetadataFeed(ForwardingReplicationGroup group, Supplier<ClusterView> view, Consumer<ClusterView> publish) {
+  MetadataFeed(
+      ForwardingReplicationGroup group, Supplier<ClusterView> view, Consumer<ClusterView> publish) {
     super(group);
     this.view = view;
     this.publish = publish;

@@ -26,7 +26,9 @@ public final class RemoteDataGroup {
   private final AtomicReference<@Nullable RemotePartitionReader> reader = new AtomicReference<>();
 
   RemoteDataGroup(
-      ForwardingReplicationGroup group, ServingCluster cluster, Supplier<Optional<PartitionReader>> follower) {
+      ForwardingReplicationGroup group,
+      ServingCluster cluster,
+      Supplier<Optional<PartitionReader>> follower) {
     this.group = group;
     this.cluster = cluster;
     this.follower = follower;

@@ -2,9 +2,6 @@ package io.ottla.cluster.forwarding;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ottla.cluster.forwarding.LeaderRpc.ChangesRequest;
-import io.ottla.cluster.forwarding.LeaderRpc.ReadRequest;
-import io.ottla.cluster.forwarding.PartitionChangeTracker.PartitionChanges;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.LeaderQuery.BatchAt;
 import io.ottla.cluster.api.LeaderQuery.DamageAt;
@@ -16,6 +13,10 @@ import io.ottla.cluster.api.LeaderQuery.OffsetNear;
 import io.ottla.cluster.api.LeaderQuery.SegmentsOf;
 import io.ottla.cluster.api.LeaderQuery.SizeFrom;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.forwarding.LeaderRpc.ChangesRequest;
+import io.ottla.cluster.forwarding.LeaderRpc.ReadRequest;
+import io.ottla.cluster.forwarding.PartitionChangeTracker.PartitionChanges;
+import io.ottla.platform.concurrent.ReadBarrier;
 import io.ottla.state.partition.OffsetLookup;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
@@ -31,7 +32,6 @@ import io.ottla.storage.segment.LeaderEpochCache;
 import io.ottla.storage.segment.ReadTarget;
 import io.ottla.storage.segment.SegmentDigest;
 import io.ottla.storage.segment.SegmentSummary;
-import io.ottla.platform.concurrent.ReadBarrier;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

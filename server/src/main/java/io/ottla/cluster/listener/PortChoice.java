@@ -1,7 +1,7 @@
 package io.ottla.cluster.listener;
 
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;

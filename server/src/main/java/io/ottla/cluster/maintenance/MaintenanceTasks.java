@@ -1,12 +1,12 @@
 package io.ottla.cluster.maintenance;
 
-import io.ottla.state.producer.ProducerMemory;
 import io.ottla.cluster.api.PartitionHolds;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.state.partition.DataGroupStateMachine;
-import io.ottla.platform.time.GuardedClock;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.RecurringTask;
+import io.ottla.platform.time.GuardedClock;
+import io.ottla.state.partition.DataGroupStateMachine;
+import io.ottla.state.producer.ProducerMemory;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.function.BooleanSupplier;

@@ -1,16 +1,16 @@
 package io.ottla.cluster.maintenance;
 
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.state.partition.DataCommand;
-import io.ottla.state.partition.DataCommand.ForgetKafkaProducers;
-import io.ottla.state.partition.LeaderReplica;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.Producer;
+import io.ottla.state.partition.DataCommand;
+import io.ottla.state.partition.DataCommand.ForgetKafkaProducers;
+import io.ottla.state.partition.LeaderReplica;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,9 +1,9 @@
 package io.ottla.cluster.maintenance;
 
-import io.ottla.state.producer.ProducerMemory;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.state.partition.DataCommand.ShortenProducers;
+import io.ottla.state.producer.ProducerMemory;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.ottla.cluster.maintenance;
 
-import io.ottla.state.partition.PartitionReplica;
+import io.ottla.platform.concurrent.IdleTracker;
+import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.state.partition.DataGroupStateMachine;
+import io.ottla.state.partition.PartitionReplica;
 import io.ottla.storage.log.LogRepair;
 import io.ottla.storage.log.LogRepair.ScrubPoint;
 import io.ottla.storage.log.LogRepair.Scrubbed;
-import io.ottla.platform.concurrent.IdleTracker;
-import io.ottla.platform.concurrent.RecurringTask;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;

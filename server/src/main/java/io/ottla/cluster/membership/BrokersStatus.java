@@ -1,7 +1,7 @@
 package io.ottla.cluster.membership;
 
-import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.BrokerAssignment;
+import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.NodeCapacity;
 import java.util.Map;
 import java.util.Optional;

@@ -6,12 +6,12 @@ import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.membership.DeploymentGroup.AppliedCommand;
 import io.ottla.cluster.membership.DeploymentGroup.OwnVote;
 import io.ottla.cluster.membership.DeploymentState.Result;
-import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.BrokerAssignment;
+import io.ottla.cluster.placement.BrokerName;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.Loop;
-import io.ottla.platform.concurrent.WakeupSignal;
 import io.ottla.platform.concurrent.ReadBarrier;
+import io.ottla.platform.concurrent.WakeupSignal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -61,7 +61,8 @@ final class ControllerQuorum implements AutoCloseable {
     this.config = config;
     this.calls = calls;
     this.group = new DeploymentGroup(nodes.file(), nudge::give);
-    this.agreed = new DeploymentViewCache(files, nodes.deploymentId(), group, nodes.others(), nudge::give);
+    this.agreed =
+        new DeploymentViewCache(files, nodes.deploymentId(), group, nodes.others(), nudge::give);
     this.links = nodes.connect(group.network());
   }
 

@@ -18,9 +18,9 @@ import java.util.function.Predicate;
  *
  * <p>Always true: a deployment is founded only when all nodes of the list are there, all are new,
  * and all have the same list. The node with the first address founds it, or the one that has
- * clusters, once the others have copied their brokers ({@link SingleNodeMigration}). It forces its own file
- * before it tells the others, who adopt what it says. So no node founds a deployment alone, and a
- * crash in between ends with all nodes in one deployment.
+ * clusters, once the others have copied their brokers ({@link SingleNodeMigration}). It forces its
+ * own file before it tells the others, who adopt what it says. So no node founds a deployment
+ * alone, and a crash in between ends with all nodes in one deployment.
  */
 final class DeploymentBootstrap {
   private final NodeConfig config;
@@ -174,7 +174,8 @@ final class DeploymentBootstrap {
             own, "waiting until the others have copied: " + String.join(", ", copying));
   }
 
-  private static List<String> addresses(Map<String, NodeStatus> words, Predicate<NodeStatus> which) {
+  private static List<String> addresses(
+      Map<String, NodeStatus> words, Predicate<NodeStatus> which) {
     return words.entrySet().stream()
         .filter(each -> which.test(each.getValue()))
         .map(Map.Entry::getKey)

@@ -2,9 +2,9 @@ package io.ottla.cluster.membership;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.ottla.cluster.directory.identity.NodeFile;
+import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.placement.TopologyCommand;
 import io.ottla.cluster.placement.TopologyCommand.SettleCluster;
-import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

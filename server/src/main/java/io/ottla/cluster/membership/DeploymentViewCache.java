@@ -1,8 +1,8 @@
 package io.ottla.cluster.membership;
 
-import io.ottla.cluster.directory.identity.NodeFiles;
 import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.api.PeerQueries.NodeQuestion;
+import io.ottla.cluster.directory.identity.NodeFiles;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;

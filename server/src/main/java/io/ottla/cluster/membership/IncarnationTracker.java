@@ -112,7 +112,11 @@ final class IncarnationTracker {
    * the others follow it. Without a word of a third node, this one chooses after a while.
    */
   private boolean mayTakePart(
-      NodeFile own, NodeIncarnations known, NodeStatus word, List<NodeStatus> words, long nowNanos) {
+      NodeFile own,
+      NodeIncarnations known,
+      NodeStatus word,
+      List<NodeStatus> words,
+      long nowNanos) {
     UUID run = word.starts().now().run();
     if (!known.trusts(word.starts())) {
       return false;

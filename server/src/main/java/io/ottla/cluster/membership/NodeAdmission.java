@@ -2,9 +2,9 @@ package io.ottla.cluster.membership;
 
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeFiles;
-import io.ottla.cluster.reassignment.TransferSource;
 import io.ottla.cluster.reassignment.FileTransferService;
 import io.ottla.cluster.reassignment.RemoteTransferSource;
+import io.ottla.cluster.reassignment.TransferSource;
 import io.ottla.replication.rpc.PeerConnection;
 import io.ottla.replication.rpc.PeerServer;
 import java.io.IOException;
@@ -35,7 +35,11 @@ final class NodeAdmission {
   private final PeerServer server;
 
   NodeAdmission(
-      NodeConfig config, NodeFiles files, SingleNodeMigration growth, NodeStatusPoller watch, PeerServer server) {
+      NodeConfig config,
+      NodeFiles files,
+      SingleNodeMigration growth,
+      NodeStatusPoller watch,
+      PeerServer server) {
     this.config = config;
     this.files = files;
     this.growth = growth;

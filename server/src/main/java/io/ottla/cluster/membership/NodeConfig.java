@@ -1,8 +1,8 @@
 package io.ottla.cluster.membership;
 
 import io.ottla.platform.disk.Disk;
-import io.ottla.replication.rpc.PeerTls;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.rpc.PeerTls;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;

@@ -4,11 +4,11 @@ import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeIncarnations;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.placement.BrokerAssignment;
+import io.ottla.replication.remote.RaftInbox;
+import io.ottla.replication.remote.RemoteLink;
 import io.ottla.replication.rpc.PeerClient;
 import io.ottla.replication.rpc.PeerServer;
 import io.ottla.replication.rpc.PeerTls;
-import io.ottla.replication.remote.RaftInbox;
-import io.ottla.replication.remote.RemoteLink;
 import io.ottla.replication.transport.ClusterNetwork;
 import java.time.Duration;
 import java.util.HashMap;
@@ -22,9 +22,9 @@ import java.util.UUID;
  * monitor guards all fields.
  *
  * <p>Always true: brokers speak only with nodes that have their place now, and only with the start
- * of each that was seen last ({@link IncarnationTracker}). Each service is named after the starts of both
- * nodes, and the stays of both brokers. So if a node or a broker that was replaced comes back, or
- * an older copy of a node, nobody takes its entries or votes, and nobody asks for them.
+ * of each that was seen last ({@link IncarnationTracker}). Each service is named after the starts
+ * of both nodes, and the stays of both brokers. So if a node or a broker that was replaced comes
+ * back, or an older copy of a node, nobody takes its entries or votes, and nobody asks for them.
  */
 public final class NodeLinks implements AutoCloseable {
   /** The time after which entries without a reply are sent again, over another connection. */

@@ -1,12 +1,12 @@
 package io.ottla.cluster.membership;
 
+import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.rpc.CallRefusedException;
 import io.ottla.replication.rpc.Frame;
 import io.ottla.replication.rpc.PeerClient;
 import io.ottla.replication.rpc.PeerConnection;
 import io.ottla.replication.rpc.PeerService;
 import io.ottla.replication.rpc.PeerTls;
-import io.ottla.replication.api.ReplicationGroup;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
@@ -46,7 +46,8 @@ final class NodeRpc implements PeerService {
   /** The kinds of calls. Their numbers are those of the frames. */
   enum NodeCall {
     /**
-     * Asks a node who it is, and names the address of the caller; the answer is a {@link NodeStatus}.
+     * Asks a node who it is, and names the address of the caller; the answer is a {@link
+     * NodeStatus}.
      */
     WHO(2),
     /** Has the leading node submit a {@link DeploymentCommand}; the answer is its result. */

@@ -2,21 +2,21 @@ package io.ottla.cluster.membership;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeFiles;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.membership.DeploymentState.Result;
 import io.ottla.cluster.placement.TopologyCommand;
-import io.ottla.cluster.api.PeerQueries;
 import io.ottla.platform.concurrent.Loop;
 import io.ottla.platform.concurrent.RecurringTask;
-import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.replication.rpc.PeerConnection;
 import io.ottla.replication.rpc.PeerServer;
 import io.ottla.replication.rpc.PeerService;
 import io.ottla.replication.rpc.SocketService;
 import io.ottla.replication.transport.ClusterNetwork;
+import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;

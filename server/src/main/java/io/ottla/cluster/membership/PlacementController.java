@@ -2,8 +2,8 @@ package io.ottla.cluster.membership;
 
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.layout.ClusterLayout;
-import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.BrokerAssignment;
+import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.NodeCapacity;
 import io.ottla.cluster.placement.Placement;
 import io.ottla.cluster.placement.Placement.Presence;

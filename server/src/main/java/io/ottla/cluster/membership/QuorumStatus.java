@@ -25,7 +25,8 @@ record QuorumStatus(
     @JacksonInject(value = "zero", useInput = OptBoolean.TRUE) int formatLevel,
     @JacksonInject(value = "first", useInput = OptBoolean.TRUE) int reads) {
   static final QuorumStatus NONE =
-      new QuorumStatus(-1, OptionalLong.empty(), 0, Set.of(), FeatureLevel.FIRST, FeatureLevel.NEWEST);
+      new QuorumStatus(
+          -1, OptionalLong.empty(), 0, Set.of(), FeatureLevel.FIRST, FeatureLevel.NEWEST);
 
   /** Throws if another node says that the deployment has formats which this build cannot read. */
   static void requireReadable(Collection<NodeStatus> words) throws IOException {

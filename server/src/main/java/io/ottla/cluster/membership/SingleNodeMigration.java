@@ -2,8 +2,8 @@ package io.ottla.cluster.membership;
 
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.reassignment.BootstrapCopy;
-import io.ottla.cluster.reassignment.TransferSource;
 import io.ottla.cluster.reassignment.SingleServer;
+import io.ottla.cluster.reassignment.TransferSource;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -49,7 +49,8 @@ final class SingleNodeMigration {
     TransferSource connect(String address, UUID deployment) throws IOException;
   }
 
-  private SingleNodeMigration(BootstrapCopy arrival, Optional<SingleServer> server, int number, MigrationStatus word) {
+  private SingleNodeMigration(
+      BootstrapCopy arrival, Optional<SingleServer> server, int number, MigrationStatus word) {
     this.arrival = arrival;
     this.server = server;
     this.number = number;
@@ -75,7 +76,10 @@ final class SingleNodeMigration {
       UUID deployment = agreement.write(config.disk(), config.directory());
       LOG.info("this server becomes one of {} nodes: clusters={}", nodes, server.clusters().size());
       return new SingleNodeMigration(
-          arrival, Optional.of(server), number, new MigrationStatus(deployment, NodeFile.NONE, 0, 0));
+          arrival,
+          Optional.of(server),
+          number,
+          new MigrationStatus(deployment, NodeFile.NONE, 0, 0));
     }
     return new SingleNodeMigration(arrival, Optional.empty(), number, wordOf(arrival));
   }

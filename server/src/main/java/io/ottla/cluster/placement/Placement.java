@@ -86,7 +86,8 @@ public final class Placement {
     nodes.keySet().forEach(node -> held.put(node, new ArrayList<>()));
     for (BrokerName name : brokers.keySet()) {
       if (!isVote(name)) {
-        held.get(topology.moveOf(name).map(Reassignment::to).orElse(topology.home(name).node())).add(name);
+        held.get(topology.moveOf(name).map(Reassignment::to).orElse(topology.home(name).node()))
+            .add(name);
       }
     }
   }

@@ -177,11 +177,14 @@ public record Topology(
       }
       case BeginMove(BrokerName name, int to, _) ->
           next.moves.add(new Reassignment(index, name, home(name).node(), to, false));
-      case RemakeBroker(BrokerName name, int to, _) -> next.put(name, new BrokerAssignment(to, index));
+      case RemakeBroker(BrokerName name, int to, _) ->
+          next.put(name, new BrokerAssignment(to, index));
       case HandOverMove(long id) ->
           next.moves.replaceAll(
               move ->
-                  move.id() == id ? new Reassignment(id, move.name(), move.from(), move.to(), true) : move);
+                  move.id() == id
+                      ? new Reassignment(id, move.name(), move.from(), move.to(), true)
+                      : move);
       case FinishMove(long id) -> {
         Reassignment move = move(id).orElseThrow();
         next.moves.remove(move);

@@ -23,7 +23,8 @@ public sealed interface TopologyCommand {
   record SettleCluster(UUID cluster, List<Integer> nodes) implements TopologyCommand {}
 
   /** Begins a move, unless a broker of the cell has other homes than those that the sender saw. */
-  record BeginMove(BrokerName name, int to, List<BrokerAssignment> seen) implements TopologyCommand {}
+  record BeginMove(BrokerName name, int to, List<BrokerAssignment> seen)
+      implements TopologyCommand {}
 
   /** Has the old home stop the broker. */
   record HandOverMove(long id) implements TopologyCommand {}
@@ -35,7 +36,8 @@ public sealed interface TopologyCommand {
   record WithdrawMove(long id) implements TopologyCommand {}
 
   /** Gives a broker a home without its directory. It is rebuilt there from the rest of its cell. */
-  record RemakeBroker(BrokerName name, int to, List<BrokerAssignment> seen) implements TopologyCommand {}
+  record RemakeBroker(BrokerName name, int to, List<BrokerAssignment> seen)
+      implements TopologyCommand {}
 
   /**
    * Gives a cluster of {@code parents} brokers a multiple of them. None of them moves until the

@@ -2,12 +2,12 @@ package io.ottla.cluster.reassignment;
 
 import io.ottla.cluster.directory.identity.BrokerDirectories;
 import io.ottla.cluster.directory.identity.ClusterFile.Stay;
-import io.ottla.cluster.reassignment.ReassignmentContext.AgreedHomes;
-import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.BrokerAssignment;
+import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.Reassignment;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.TopologyCommand.WithdrawMove;
+import io.ottla.cluster.reassignment.ReassignmentContext.AgreedHomes;
 import io.ottla.platform.disk.Disk;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
@@ -54,7 +54,8 @@ final class AssignmentReconciler {
 
   private record OpenOffer(ReassignmentSource broker, Runnable end) {}
 
-  AssignmentReconciler(ClusterIdentity cluster, Disk disk, BrokerDirectories homes, ReassignmentContext host) {
+  AssignmentReconciler(
+      ClusterIdentity cluster, Disk disk, BrokerDirectories homes, ReassignmentContext host) {
     this.cluster = cluster;
     this.disk = disk;
     this.homes = homes;
@@ -113,7 +114,9 @@ final class AssignmentReconciler {
   }
 
   private boolean counts(BrokerName name, Topology topology) {
-    return topology.home(name).equals(new BrokerAssignment(host.node(), homes.stay(name.broker()).since()));
+    return topology
+        .home(name)
+        .equals(new BrokerAssignment(host.node(), homes.stay(name.broker()).since()));
   }
 
   private boolean isHanding(BrokerName name, Topology topology) {

@@ -89,7 +89,10 @@ public record FileTransferService(TransferSource offer) implements PeerService {
         .body()
         .putInt(
             offer.checksum(
-                list, file, Math.max(0, position), Math.clamp(bytes, 0, TransferSource.PIECE_BYTES)));
+                list,
+                file,
+                Math.max(0, position),
+                Math.clamp(bytes, 0, TransferSource.PIECE_BYTES)));
     return answer;
   }
 }

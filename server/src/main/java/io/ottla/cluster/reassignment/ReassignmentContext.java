@@ -1,12 +1,12 @@
 package io.ottla.cluster.reassignment;
 
-import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.BrokerAssignment;
+import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.Reassignment;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.TopologyCommand;
-import io.ottla.state.partition.SplitCheckpoints;
 import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.partition.SplitCheckpoints;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

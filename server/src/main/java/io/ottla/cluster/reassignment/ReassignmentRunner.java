@@ -1,14 +1,14 @@
 package io.ottla.cluster.reassignment;
 
 import io.ottla.cluster.directory.identity.BrokerDirectories;
-import io.ottla.cluster.reassignment.ReassignmentContext.AgreedHomes;
 import io.ottla.cluster.placement.Reassignment;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.TopologyCommand.WithdrawMove;
-import io.ottla.platform.disk.Disk;
+import io.ottla.cluster.reassignment.ReassignmentContext.AgreedHomes;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.Loop;
 import io.ottla.platform.concurrent.WakeupSignal;
+import io.ottla.platform.disk.Disk;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
 import java.time.Duration;
@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the {@link AssignmentReconciler} and the {@link ReassignmentTarget} of a cluster. Each has a thread, so that a
- * long copy delays no start or stop. Thread-safe.
+ * Runs the {@link AssignmentReconciler} and the {@link ReassignmentTarget} of a cluster. Each has a
+ * thread, so that a long copy delays no start or stop. Thread-safe.
  */
 public final class ReassignmentRunner implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReassignmentRunner.class);
@@ -41,7 +41,8 @@ public final class ReassignmentRunner implements AutoCloseable {
   private final List<MoveLoop> loops;
   private volatile boolean closed;
 
-  public ReassignmentRunner(ClusterIdentity cluster, Disk disk, BrokerDirectories homes, ReassignmentContext host) {
+  public ReassignmentRunner(
+      ClusterIdentity cluster, Disk disk, BrokerDirectories homes, ReassignmentContext host) {
     this.name = cluster.name();
     this.host = host;
     this.keeper = new AssignmentReconciler(cluster, disk, homes, host);

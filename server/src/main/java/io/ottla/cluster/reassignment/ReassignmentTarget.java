@@ -2,13 +2,13 @@ package io.ottla.cluster.reassignment;
 
 import io.ottla.cluster.directory.identity.BrokerDirectories;
 import io.ottla.cluster.directory.layout.ClusterLayout;
-import io.ottla.cluster.reassignment.ReassignmentContext.AgreedHomes;
-import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.BrokerAssignment;
+import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.Reassignment;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.TopologyCommand.FinishMove;
 import io.ottla.cluster.placement.TopologyCommand.HandOverMove;
+import io.ottla.cluster.reassignment.ReassignmentContext.AgreedHomes;
 import io.ottla.platform.disk.Disk;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;

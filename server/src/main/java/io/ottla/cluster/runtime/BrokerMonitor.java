@@ -2,9 +2,9 @@ package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.directory.space.Ballast;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
-import io.ottla.platform.disk.Disk;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.RecurringTask;
+import io.ottla.platform.disk.Disk;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,8 +1,8 @@
 package io.ottla.cluster.runtime;
 
 import io.ottla.platform.memory.MemoryBudget;
-import io.ottla.state.metadata.Topic;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.state.metadata.Topic;
 import java.time.Duration;
 
 /**

@@ -1,9 +1,9 @@
 package io.ottla.cluster.runtime;
 
-import io.ottla.storage.catalog.CatalogSnapshot;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.Loop;
 import io.ottla.platform.concurrent.WakeupSignal;
+import io.ottla.storage.catalog.CatalogSnapshot;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 

@@ -1,17 +1,17 @@
 package io.ottla.cluster.runtime;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.cluster.directory.layout.ClusterLayout;
-import io.ottla.platform.memory.MemoryBudget;
-import io.ottla.state.producer.ProducerMemory;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.directory.layout.ClusterLayout;
+import io.ottla.platform.memory.MemoryBudget;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.group.decision.GroupMemoryLimit;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.producer.ProducerMemory;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -82,7 +82,9 @@ final class ClientMemory implements GroupMemoryLimit {
 
   /** Submits the command, unless there is no memory for the objects that it creates. */
   ServiceResult<MetadataResult> submit(
-      ServingCluster cluster, MetadataCommand command, Supplier<ServiceResult<MetadataResult>> submit) {
+      ServingCluster cluster,
+      MetadataCommand command,
+      Supplier<ServiceResult<MetadataResult>> submit) {
     AddedPartitions growth = AddedPartitions.of(cluster, command);
     long replicas = replicasOf(cluster, growth.partitions());
     long underWay = replicasUnderWay.addAndGet(replicas);
@@ -130,13 +132,15 @@ final class ClientMemory implements GroupMemoryLimit {
         : Optional.empty();
   }
 
-  private Optional<ServiceError> refusal(ServingCluster cluster, AddedPartitions growth, long underWay) {
+  private Optional<ServiceError> refusal(
+      ServingCluster cluster, AddedPartitions growth, long underWay) {
     Optional<ServiceError> tooMany = refusalOfReplicas(underWay);
     if (tooMany.isPresent()) {
       return tooMany;
     }
     long readers = groupsThatRead(cluster, growth.topic());
-    return readers == 0 || hasRoomFor(readers * growth.partitions() * GroupMemoryLimit.PARTITION_BYTES)
+    return readers == 0
+            || hasRoomFor(readers * growth.partitions() * GroupMemoryLimit.PARTITION_BYTES)
         ? Optional.empty()
         : Optional.of(
             refusal(

@@ -1,47 +1,47 @@
 package io.ottla.cluster.runtime;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.cluster.append.Accumulator;
-import io.ottla.cluster.append.AccumulatorLimits;
-import io.ottla.cluster.forwarding.ClusterLeaders;
-import io.ottla.cluster.directory.identity.BrokerDirectories;
-import io.ottla.cluster.directory.layout.ClusterLayout;
-import io.ottla.cluster.membership.BrokerControl.BrokerAction;
-import io.ottla.cluster.membership.BrokersStatus;
-import io.ottla.cluster.membership.Nodes;
-import io.ottla.state.producer.ProducerMemory;
 import io.ottla.cluster.api.KafkaEndpoints;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.PartitionHolds;
 import io.ottla.cluster.api.PartitionWaiters;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.directory.space.Shortage;
+import io.ottla.cluster.append.Accumulator;
+import io.ottla.cluster.append.AccumulatorLimits;
+import io.ottla.cluster.directory.identity.BrokerDirectories;
+import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor.Level;
-import io.ottla.state.partition.PartitionDirectories;
-import io.ottla.state.partition.DataGroupStateMachine;
-import io.ottla.platform.time.GuardedClock;
-import io.ottla.cluster.maintenance.ScrubThrottler;
+import io.ottla.cluster.directory.space.Shortage;
+import io.ottla.cluster.forwarding.ClusterLeaders;
 import io.ottla.cluster.maintenance.MaintenanceTasks;
+import io.ottla.cluster.maintenance.ScrubThrottler;
+import io.ottla.cluster.membership.BrokerControl.BrokerAction;
+import io.ottla.cluster.membership.BrokersStatus;
+import io.ottla.cluster.membership.Nodes;
+import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.platform.disk.Descriptors;
 import io.ottla.platform.disk.Disk;
-import io.ottla.state.group.decision.GroupMemoryLimit;
-import io.ottla.state.queue.QueueTable;
-import io.ottla.storage.segment.OpenFiles;
-import io.ottla.platform.concurrent.RecurringTask;
-import io.ottla.state.metadata.ClusterIdentity;
-import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
-import io.ottla.state.metadata.MetadataStateMachine;
-import io.ottla.state.metadata.ClusterView;
-import io.ottla.state.metadata.MetadataCommand;
-import io.ottla.state.metadata.MetadataResult;
-import io.ottla.state.metadata.Topic;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.replication.transport.RaftBrokerConfig;
+import io.ottla.state.group.decision.GroupMemoryLimit;
+import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.MetadataCommand;
+import io.ottla.state.metadata.MetadataResult;
+import io.ottla.state.metadata.MetadataStateMachine;
+import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.DataGroupStateMachine;
+import io.ottla.state.partition.PartitionDirectories;
+import io.ottla.state.producer.ProducerMemory;
+import io.ottla.state.queue.QueueTable;
+import io.ottla.storage.segment.OpenFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -162,7 +162,10 @@ public final class Cluster implements ServingCluster {
    * @param homes knows the directories of the brokers
    */
   static Cluster open(
-      ClusterIdentity identity, ClusterContext context, ScrubThrottler scrubPace, BrokerDirectories homes) {
+      ClusterIdentity identity,
+      ClusterContext context,
+      ScrubThrottler scrubPace,
+      BrokerDirectories homes) {
     ClusterNetwork network =
         new ClusterNetwork(
             identity.clusterId(), ClusterLayout.groups(identity), context.activity());
@@ -531,7 +534,8 @@ public final class Cluster implements ServingCluster {
     return context
         .clientMemory()
         .submit(this, command, () -> metadata.submit(command, timeout))
-        .then(result -> isSpread() ? onNodes.get().shown(command, result) : ServiceResult.ok(result));
+        .then(
+            result -> isSpread() ? onNodes.get().shown(command, result) : ServiceResult.ok(result));
   }
 
   private String recovering() {
@@ -654,7 +658,8 @@ public final class Cluster implements ServingCluster {
     }
 
     @Override
-    public DataGroupStateMachine newStore(int group, PartitionDirectories directories, OpenFiles files) {
+    public DataGroupStateMachine newStore(
+        int group, PartitionDirectories directories, OpenFiles files) {
       var distant = dataGroup(group).distant().orElse(null);
       return new DataGroupStateMachine(
           group,

@@ -1,10 +1,10 @@
 package io.ottla.cluster.runtime;
 
+import io.ottla.platform.concurrent.RecurringTask;
+import io.ottla.platform.disk.Disk;
 import io.ottla.platform.time.ClockFile;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.platform.time.GuardedClock.TimeSource;
-import io.ottla.platform.disk.Disk;
-import io.ottla.platform.concurrent.RecurringTask;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

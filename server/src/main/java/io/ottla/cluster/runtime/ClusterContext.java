@@ -1,10 +1,10 @@
 package io.ottla.cluster.runtime;
 
-import io.ottla.cluster.membership.Nodes;
-import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.directory.space.DiskReserve;
-import io.ottla.platform.disk.Disk;
+import io.ottla.cluster.listener.ServerAddress;
+import io.ottla.cluster.membership.Nodes;
 import io.ottla.platform.concurrent.IdleTracker;
+import io.ottla.platform.disk.Disk;
 import java.util.Optional;
 
 /**

@@ -1,19 +1,19 @@
 package io.ottla.cluster.runtime;
 
-import io.ottla.cluster.append.Accumulator;
-import io.ottla.cluster.forwarding.RemoteDataGroup;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery;
-import io.ottla.cluster.directory.space.Shortage;
+import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor.Level;
-import io.ottla.state.partition.LeaderReplica;
-import io.ottla.state.partition.PartitionReader;
-import io.ottla.state.partition.DataGroupStateMachine;
+import io.ottla.cluster.directory.space.Shortage;
+import io.ottla.cluster.forwarding.RemoteDataGroup;
 import io.ottla.replication.RaftBroker;
 import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
+import io.ottla.state.partition.DataGroupStateMachine;
+import io.ottla.state.partition.LeaderReplica;
+import io.ottla.state.partition.PartitionReader;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -73,7 +73,9 @@ public record ClusterDataGroup(
 
   @Override
   public Optional<PartitionReader> leaderReader() {
-    return distant.isEmpty() ? ledHere().map(LeaderReplica::reader) : leaderReader(System.nanoTime());
+    return distant.isEmpty()
+        ? ledHere().map(LeaderReplica::reader)
+        : leaderReader(System.nanoTime());
   }
 
   @Override

@@ -1,14 +1,14 @@
 package io.ottla.cluster.runtime;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ErrorDetail;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.cluster.runtime.Deployment.FoundTopic;
 import io.ottla.cluster.directory.layout.LogDirectories;
 import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.PortChoice;
 import io.ottla.cluster.listener.PortChoice.Taken;
+import io.ottla.cluster.runtime.Deployment.FoundTopic;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterView;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +34,9 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> notServed) {
    */
   Optional<OfflineCluster> findNotServed(String name) {
     return notServed.stream()
-        .filter(other -> other.state() != OfflineCluster.NotServedState.UNLISTED && other.isCalled(name))
+        .filter(
+            other ->
+                other.state() != OfflineCluster.NotServedState.UNLISTED && other.isCalled(name))
         .findFirst();
   }
 
@@ -98,7 +100,8 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> notServed) {
 
   static <T> ServiceResult<T> notFound(String name) {
     return ServiceResult.refused(
-        ServiceError.of(ErrorCode.CLUSTER_NOT_FOUND, "there is no cluster " + ServiceError.repeated(name))
+        ServiceError.of(
+                ErrorCode.CLUSTER_NOT_FOUND, "there is no cluster " + ServiceError.repeated(name))
             .inField("cluster"));
   }
 
@@ -116,7 +119,8 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> notServed) {
     if (clusters.size() + damaged.size() > 1) {
       Stream<String> names =
           Stream.concat(
-              clusters.stream().map(Cluster::name), damaged.stream().map(OfflineCluster::displayName));
+              clusters.stream().map(Cluster::name),
+              damaged.stream().map(OfflineCluster::displayName));
       return clusterRequired(names.toList(), "there are several clusters: name one");
     }
     return damaged.isEmpty()
@@ -201,7 +205,9 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> notServed) {
     }
     // A 404 would invite the client to create the topic in another cluster than the one that has
     // it.
-    return damaged.isEmpty() ? noTopic(name) : ServiceResult.refused(notServedRefusal(damaged.getFirst()));
+    return damaged.isEmpty()
+        ? noTopic(name)
+        : ServiceResult.refused(notServedRefusal(damaged.getFirst()));
   }
 
   private static <T> ServiceResult<T> noTopic(String name) {

@@ -1,26 +1,26 @@
 package io.ottla.cluster.runtime;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.cluster.directory.identity.BrokerDirectories;
+import io.ottla.cluster.directory.identity.BrokerDirectoryException;
 import io.ottla.cluster.directory.identity.ClusterFile;
 import io.ottla.cluster.directory.identity.ClusterFiles;
 import io.ottla.cluster.directory.identity.ClusterFiles.ClusterCopies;
 import io.ottla.cluster.directory.identity.DeploymentFiles;
-import io.ottla.cluster.directory.identity.BrokerDirectoryException;
 import io.ottla.cluster.directory.identity.NewerFormatException;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.directory.layout.LogDirectories;
-import io.ottla.cluster.membership.NodeAddress;
-import io.ottla.cluster.membership.Nodes;
-import io.ottla.cluster.placement.NodeCapacity;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.maintenance.Reconciler;
 import io.ottla.cluster.maintenance.ScrubThrottler;
+import io.ottla.cluster.membership.NodeAddress;
+import io.ottla.cluster.membership.Nodes;
+import io.ottla.cluster.placement.NodeCapacity;
+import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskSpace;
-import io.ottla.platform.concurrent.IdleTracker;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
 import java.io.IOException;
@@ -221,7 +221,10 @@ final class ClusterProvisioner {
         case ClusterCopies.Damaged(String reason) ->
             found.add(
                 new OfflineCluster(
-                    logDirectory, Optional.empty(), OfflineCluster.NotServedState.UNLISTED, reason));
+                    logDirectory,
+                    Optional.empty(),
+                    OfflineCluster.NotServedState.UNLISTED,
+                    reason));
         case ClusterCopies.Whole(ClusterFile file) -> {
           if (file.state() == ClusterFile.ClusterStage.READY) {
             found.add(
@@ -469,7 +472,8 @@ final class ClusterProvisioner {
    * Ends a cluster and removes its files.
    *
    * @throws IOException when the cluster is not removed. It still runs if its homes are {@link
-   *     BrokerDirectories#isReady ready}; otherwise it has ended, and {@link #remove} may be called again
+   *     BrokerDirectories#isReady ready}; otherwise it has ended, and {@link #remove} may be called
+   *     again
    */
   void delete(Cluster cluster) throws IOException {
     try {

@@ -1,29 +1,29 @@
 package io.ottla.cluster.runtime;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.Done;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
+import io.ottla.cluster.api.PeerQueries.NodeOrder;
+import io.ottla.cluster.api.PeerQueries.Obeyed;
+import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.membership.BrokerControl.BrokerAction;
 import io.ottla.cluster.membership.BrokersStatus;
 import io.ottla.cluster.membership.DeploymentView;
 import io.ottla.cluster.membership.DeploymentView.Listed;
 import io.ottla.cluster.membership.Nodes;
-import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.BrokerAssignment;
+import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.NodeCapacity;
 import io.ottla.cluster.placement.Topology;
-import io.ottla.cluster.listener.KafkaPorts;
-import io.ottla.cluster.api.PeerQueries.NodeOrder;
-import io.ottla.cluster.api.PeerQueries.Obeyed;
-import io.ottla.state.partition.PartitionId;
-import io.ottla.state.partition.DataGroupStateMachine;
-import io.ottla.state.partition.SegmentSource;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.Loop;
-import io.ottla.platform.concurrent.WakeupSignal;
 import io.ottla.platform.concurrent.RecurringTask;
+import io.ottla.platform.concurrent.WakeupSignal;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.partition.DataGroupStateMachine;
+import io.ottla.state.partition.PartitionId;
+import io.ottla.state.partition.SegmentSource;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -263,7 +263,8 @@ final class ClusterReconciler implements AutoCloseable {
       submission.run();
       return ServiceResult.ok(Done.DONE);
     } catch (Nodes.CommandRefusedException e) { // only a creation is ever refused
-      return ServiceResult.refused(ServiceError.of(ErrorCode.CLUSTER_EXISTS, e.getMessage()).inField("name"));
+      return ServiceResult.refused(
+          ServiceError.of(ErrorCode.CLUSTER_EXISTS, e.getMessage()).inField("name"));
     } catch (IOException e) {
       return ServiceResult.refused(
           ErrorCode.NOT_COMMITTED, "the change may or may not have been made: " + e.getMessage());

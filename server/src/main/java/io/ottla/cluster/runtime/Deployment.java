@@ -1,26 +1,26 @@
 package io.ottla.cluster.runtime;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.Done;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.cluster.runtime.ClusterProvisioner.Existing;
+import io.ottla.cluster.api.PeerQueries;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeFiles;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.directory.layout.DeploymentLock;
 import io.ottla.cluster.directory.layout.LogDirectories;
-import io.ottla.cluster.membership.Nodes;
+import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.listener.PortChoice;
 import io.ottla.cluster.listener.ServerAddress;
-import io.ottla.cluster.api.PeerQueries;
-import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
-import io.ottla.cluster.directory.space.DiskReserve;
-import io.ottla.platform.disk.Disk;
+import io.ottla.cluster.membership.Nodes;
+import io.ottla.cluster.runtime.ClusterProvisioner.Existing;
 import io.ottla.platform.concurrent.IdleTracker;
+import io.ottla.platform.disk.Disk;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.Topic;
 import java.io.IOException;
@@ -158,7 +158,8 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
       if (nodes.isEmpty()) {
         requireAlone(config, real);
       }
-      ClusterProvisioner formation = ClusterProvisioner.open(config, new LogDirectories(real), nodes);
+      ClusterProvisioner formation =
+          ClusterProvisioner.open(config, new LogDirectories(real), nodes);
       Deployment deployment = new Deployment(lock, formation, config, nodes);
       Existing existing = formation.existing();
       deployment.notServed = existing.notServed();
@@ -326,7 +327,8 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
     }
     if (find(wanted.name()).isPresent()) {
       return Optional.of(
-          ServiceError.of(ErrorCode.CLUSTER_EXISTS, "a cluster " + wanted.name() + " exists already")
+          ServiceError.of(
+                  ErrorCode.CLUSTER_EXISTS, "a cluster " + wanted.name() + " exists already")
               .inField("name"));
     }
     Optional<OfflineCluster> sameName = list().findNotServed(wanted.name());
@@ -369,12 +371,14 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
       ServiceResult<Cluster> found = readyCluster(Optional.of(name));
       if (kafkaPort.isPresent() && found instanceof ServiceResult.Ok<Cluster>(Cluster cluster)) {
         int wanted = kafkaPort.getAsInt();
-        Optional<ServiceError> refusal = portChoice(name, cluster.brokers().size()).refusalOf(wanted);
+        Optional<ServiceError> refusal =
+            portChoice(name, cluster.brokers().size()).refusalOf(wanted);
         if (refusal.isPresent()) {
           return ServiceResult.refused(refusal.get());
         }
         if (spread.isPresent()
-            && spread.get().listenOn(cluster, wanted) instanceof ServiceResult.Refused<?>(ServiceError why)) {
+            && spread.get().listenOn(cluster, wanted)
+                instanceof ServiceResult.Refused<?>(ServiceError why)) {
           return ServiceResult.refused(why);
         }
         listenOn(cluster, wanted);

@@ -42,7 +42,8 @@ final class LeaderChangeLogger {
    *
    * @param leaderOf returns the leader of a group, here or on another node
    */
-  LeaderChangeLogger(String cluster, ClusterNetwork network, IntFunction<Optional<Leadership>> leaderOf) {
+  LeaderChangeLogger(
+      String cluster, ClusterNetwork network, IntFunction<Optional<Leadership>> leaderOf) {
     this.cluster = cluster;
     this.network = network;
     this.leaderOf = leaderOf;

@@ -1,12 +1,12 @@
 package io.ottla.cluster.runtime;
 
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCodec;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
-import io.ottla.replication.api.ReplicationGroup;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -1,12 +1,9 @@
 package io.ottla.cluster.runtime;
 
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.cluster.directory.identity.BrokerDirectories;
-import io.ottla.state.partition.LeaderReplica;
-import io.ottla.state.partition.PartitionConfig;
-import io.ottla.state.partition.PartitionReplica;
-import io.ottla.state.group.model.Group;
 import io.ottla.platform.concurrent.RecurringTask;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.group.model.Group;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
@@ -14,6 +11,9 @@ import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.Names;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
+import io.ottla.state.partition.LeaderReplica;
+import io.ottla.state.partition.PartitionConfig;
+import io.ottla.state.partition.PartitionReplica;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;

@@ -1,14 +1,14 @@
 package io.ottla.cluster.runtime;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.cluster.api.LeaderRetry;
+import io.ottla.cluster.api.PartitionHolds;
+import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.membership.DeploymentView;
 import io.ottla.cluster.membership.Nodes;
-import io.ottla.cluster.api.PartitionHolds;
-import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
 import java.io.IOException;

@@ -1,22 +1,22 @@
 package io.ottla.cluster.runtime;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.cluster.directory.identity.BrokerDirectories;
 import io.ottla.cluster.directory.identity.ClusterFile;
 import io.ottla.cluster.directory.identity.ClusterFiles;
 import io.ottla.cluster.directory.identity.ClusterFiles.ClusterCopies;
-import io.ottla.cluster.directory.identity.GroupRecovery;
 import io.ottla.cluster.directory.identity.DirectoryAdoption;
+import io.ottla.cluster.directory.identity.GroupRecovery;
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeFiles;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.directory.layout.DeploymentLock;
-import io.ottla.state.partition.PartitionDirectories;
 import io.ottla.platform.disk.Disk;
-import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.GroupSpec;
+import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.partition.PartitionDirectories;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -132,8 +132,8 @@ public final class RecoverDeployment implements AutoCloseable {
    * @param cluster the name of the cluster
    * @return lines for a person, or a refusal with the reason why the recovery is impossible
    */
-  public ServiceResult<List<String>> recoverGroup(String cluster, int group, int from, boolean execute)
-      throws IOException {
+  public ServiceResult<List<String>> recoverGroup(
+      String cluster, int group, int from, boolean execute) throws IOException {
     Optional<ClusterFile> found = find(cluster);
     if (found.isEmpty()) {
       return noCluster(cluster);
@@ -187,7 +187,8 @@ public final class RecoverDeployment implements AutoCloseable {
     }
     return allCan
         ? ended(lines, execute)
-        : ServiceResult.refused(ErrorCode.BROKER_FAILED, "not all groups\n" + String.join("\n", lines));
+        : ServiceResult.refused(
+            ErrorCode.BROKER_FAILED, "not all groups\n" + String.join("\n", lines));
   }
 
   /**
@@ -231,15 +232,16 @@ public final class RecoverDeployment implements AutoCloseable {
     return cluster.inCells() && !own.isEmpty() ? own : all;
   }
 
-  private ServiceResult<List<String>> recoverIfNeeded(String cluster, int group, int from, boolean execute)
-      throws IOException {
+  private ServiceResult<List<String>> recoverIfNeeded(
+      String cluster, int group, int from, boolean execute) throws IOException {
     try {
       // Reads the file again, as each recovery may have changed it.
       ClusterFile file =
           find(cluster).orElseThrow(() -> new IOException("cluster " + cluster + " is gone"));
       return recovery(file, group).isNeeded()
           ? recoverOne(file, group, from, execute)
-          : ServiceResult.ok(List.of(title(file, group) + ": the next start finds a leader by itself"));
+          : ServiceResult.ok(
+              List.of(title(file, group) + ": the next start finds a leader by itself"));
     } catch (IOException e) {
       throw new IOException(
           "group " + group + ": " + e.getMessage() + " (those before it need nothing any more)", e);
@@ -247,8 +249,8 @@ public final class RecoverDeployment implements AutoCloseable {
   }
 
   /** Returns the lines of one group, without the closing line. */
-  private ServiceResult<List<String>> recoverOne(ClusterFile file, int group, int from, boolean execute)
-      throws IOException {
+  private ServiceResult<List<String>> recoverOne(
+      ClusterFile file, int group, int from, boolean execute) throws IOException {
     GroupRecovery recovery = recovery(file, group);
     List<String> lines = new ArrayList<>();
     lines.add(title(file, group));
@@ -307,7 +309,8 @@ public final class RecoverDeployment implements AutoCloseable {
   }
 
   private static ServiceResult<List<String>> noCluster(String cluster) {
-    return ServiceResult.refused(ErrorCode.CLUSTER_NOT_FOUND, "there is no whole cluster " + cluster);
+    return ServiceResult.refused(
+        ErrorCode.CLUSTER_NOT_FOUND, "there is no whole cluster " + cluster);
   }
 
   private Optional<ClusterFile> find(String cluster) throws IOException {

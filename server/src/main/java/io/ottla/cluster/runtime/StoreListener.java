@@ -1,7 +1,7 @@
 package io.ottla.cluster.runtime;
 
-import io.ottla.cluster.forwarding.RemoteDataGroup;
 import io.ottla.cluster.api.PartitionWaiters;
+import io.ottla.cluster.forwarding.RemoteDataGroup;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionListener;
 import java.util.UUID;

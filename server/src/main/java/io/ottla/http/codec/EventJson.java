@@ -1,14 +1,14 @@
 package io.ottla.http.codec;
 
+import io.ottla.http.json.Json;
+import io.ottla.http.json.JsonBuffer;
+import io.ottla.http.json.Utf8;
+import io.ottla.http.problem.Problem;
 import io.ottla.platform.result.Appended;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.service.produce.ProduceEvents.ProduceResult;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
-import io.ottla.http.json.Json;
-import io.ottla.http.json.JsonBuffer;
-import io.ottla.http.json.Utf8;
-import io.ottla.http.problem.Problem;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.StoredRecord;
 import java.nio.ByteBuffer;

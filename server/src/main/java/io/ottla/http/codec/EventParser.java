@@ -1,12 +1,12 @@
 package io.ottla.http.codec;
 
-import io.ottla.platform.result.ServiceError;
 import io.ottla.cluster.append.Event;
 import io.ottla.http.json.Ascii;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.json.Utf8;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.storage.record.Header;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -1,10 +1,10 @@
 package io.ottla.http.codec;
 
-import io.ottla.state.group.model.StartFrom;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.IsoTime;
 import io.ottla.http.json.JsonTree;
 import io.ottla.http.json.KnownFields;
+import io.ottla.state.group.model.StartFrom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -1,13 +1,13 @@
 package io.ottla.http.codec;
 
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.cluster.append.Event;
-import io.ottla.service.produce.ProduceStream.NumberedEvent;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.JsonScan;
 import io.ottla.http.json.Utf8;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.service.produce.ProduceStream.NumberedEvent;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -32,7 +32,10 @@ public final class JsonItems {
    * @throws InvalidJsonException with {@code index} if the error is in one element
    */
   public static List<NumberedEvent> read(
-      byte[] body, int lengthBytes, LineParser parser, Function<Event, @Nullable ServiceError> check)
+      byte[] body,
+      int lengthBytes,
+      LineParser parser,
+      Function<Event, @Nullable ServiceError> check)
       throws InvalidJsonException {
     int from = LineParser.begin(body, 0, lengthBytes, true);
     int to = LineParser.end(body, from, lengthBytes);

@@ -1,5 +1,6 @@
 package io.ottla.http.codec;
 
+import io.ottla.http.json.JsonBuffer;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.service.produce.ProduceEvents.ProduceResult;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
@@ -7,7 +8,6 @@ import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult.Committe
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult.Failed;
 import io.ottla.service.produce.ProduceStream.CommittedRange;
 import io.ottla.service.produce.ProduceStream.Progress;
-import io.ottla.http.json.JsonBuffer;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;

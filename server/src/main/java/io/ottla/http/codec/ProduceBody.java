@@ -1,12 +1,12 @@
 package io.ottla.http.codec;
 
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.cluster.append.Event;
-import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.Utf8;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,11 +1,11 @@
 package io.ottla.http.codec;
 
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.http.codec.ProduceBody.ProduceFields;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.KnownFields;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Set;

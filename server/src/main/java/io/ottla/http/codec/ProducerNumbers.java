@@ -1,7 +1,7 @@
 package io.ottla.http.codec;
 
-import io.ottla.service.produce.ProducerSequence;
 import io.ottla.http.json.InvalidJsonException;
+import io.ottla.service.produce.ProducerSequence;
 import java.util.Optional;
 import java.util.OptionalLong;
 

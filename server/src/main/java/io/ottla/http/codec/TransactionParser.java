@@ -1,9 +1,9 @@
 package io.ottla.http.codec;
 
-import io.ottla.service.produce.TransactionEvents.TopicEvent;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.KnownFields;
+import io.ottla.service.produce.TransactionEvents.TopicEvent;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

@@ -2,10 +2,10 @@ package io.ottla.http.handler;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
-import io.ottla.service.admin.ClusterDescription;
-import io.ottla.service.admin.TopicDescription;
 import io.ottla.cluster.directory.identity.QuarantinedDirectory;
 import io.ottla.http.json.JsonDocument;
+import io.ottla.service.admin.ClusterDescription;
+import io.ottla.service.admin.TopicDescription;
 import io.ottla.state.metadata.TopicConfig;
 import java.time.Instant;
 import java.util.List;

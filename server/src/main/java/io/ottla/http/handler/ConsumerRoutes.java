@@ -1,9 +1,15 @@
 package io.ottla.http.handler;
 
+import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.CONSUME;
 import static io.ottla.security.authorization.Action.DESCRIBE;
-import static io.ottla.http.routing.RequestHandler.orProblem;
 
+import io.ottla.http.codec.Fields;
+import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.problem.ProblemException;
+import io.ottla.http.routing.Request;
+import io.ottla.http.routing.Route;
+import io.ottla.http.wire.response.Reply;
 import io.ottla.service.Services;
 import io.ottla.service.consumer.ConsumerDescription;
 import io.ottla.service.consumer.ConsumerSettings;
@@ -12,12 +18,6 @@ import io.ottla.service.consumer.Consumers;
 import io.ottla.service.consumer.offset.SeekRequest;
 import io.ottla.service.consumer.poll.PollEvents;
 import io.ottla.state.group.model.StartFrom;
-import io.ottla.http.codec.Fields;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
-import io.ottla.http.wire.response.Reply;
-import io.ottla.http.routing.Request;
-import io.ottla.http.routing.Route;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

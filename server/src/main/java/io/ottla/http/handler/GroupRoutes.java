@@ -1,21 +1,21 @@
 package io.ottla.http.handler;
 
+import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.OPERATE;
-import static io.ottla.http.routing.RequestHandler.orProblem;
 
+import io.ottla.http.codec.Fields;
+import io.ottla.http.codec.SummaryView;
+import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.problem.ProblemException;
+import io.ottla.http.routing.Request;
+import io.ottla.http.routing.Route;
+import io.ottla.http.wire.response.Reply;
 import io.ottla.service.Services;
 import io.ottla.service.consumer.DescribeConsumerGroups.Which;
 import io.ottla.service.consumer.GroupDescription;
 import io.ottla.service.consumer.GroupDescription.Summary;
 import io.ottla.service.monitoring.SummarizeGroups.GroupSummary;
-import io.ottla.http.codec.Fields;
-import io.ottla.http.codec.SummaryView;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
-import io.ottla.http.wire.response.Reply;
-import io.ottla.http.routing.Request;
-import io.ottla.http.routing.Route;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;

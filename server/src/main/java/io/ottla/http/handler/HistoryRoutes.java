@@ -1,19 +1,19 @@
 package io.ottla.http.handler;
 
-import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.http.routing.RequestHandler.orProblem;
+import static io.ottla.security.authorization.Action.DESCRIBE;
 
-import io.ottla.service.Services;
-import io.ottla.service.monitoring.history.Flow;
-import io.ottla.service.monitoring.history.LastHour;
-import io.ottla.service.monitoring.DescribeHistory;
-import io.ottla.service.monitoring.DescribeHistory.History;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.ProblemException;
-import io.ottla.http.wire.response.Reply;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.service.Services;
+import io.ottla.service.monitoring.DescribeHistory;
+import io.ottla.service.monitoring.DescribeHistory.History;
+import io.ottla.service.monitoring.history.Flow;
+import io.ottla.service.monitoring.history.LastHour;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

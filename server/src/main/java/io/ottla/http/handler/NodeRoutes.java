@@ -1,16 +1,16 @@
 package io.ottla.http.handler;
 
+import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.OPERATE;
-import static io.ottla.http.routing.RequestHandler.orProblem;
 
-import io.ottla.service.Services;
-import io.ottla.service.admin.NodeDescription.NodeList;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.wire.response.Reply;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.Services;
+import io.ottla.service.admin.NodeDescription.NodeList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.IntFunction;
@@ -42,7 +42,8 @@ public final class NodeRoutes {
   }
 
   /** Changes the node that the path names, and answers with all nodes. */
-  private static Route change(String method, String path, IntFunction<ServiceResult<NodeList>> change) {
+  private static Route change(
+      String method, String path, IntFunction<ServiceResult<NodeList>> change) {
     return Route.of(
             method,
             path,

@@ -1,11 +1,17 @@
 package io.ottla.http.handler;
 
+import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.CONSUME;
 import static io.ottla.security.authorization.Action.DESCRIBE;
-import static io.ottla.http.routing.RequestHandler.orProblem;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import io.ottla.http.codec.Fields;
+import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.problem.ProblemException;
+import io.ottla.http.routing.Request;
+import io.ottla.http.routing.Route;
+import io.ottla.http.wire.response.Reply;
 import io.ottla.service.Services;
 import io.ottla.service.consumer.offset.CommitRequest;
 import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
@@ -13,12 +19,6 @@ import io.ottla.service.consumer.offset.CommitResult;
 import io.ottla.service.consumer.offset.CommitResult.Committed;
 import io.ottla.service.consumer.offset.OffsetsRequest;
 import io.ottla.state.group.model.StartFrom;
-import io.ottla.http.codec.Fields;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
-import io.ottla.http.wire.response.Reply;
-import io.ottla.http.routing.Request;
-import io.ottla.http.routing.Route;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,17 +1,17 @@
 package io.ottla.http.handler;
 
+import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.PRODUCE;
-import static io.ottla.http.routing.RequestHandler.orProblem;
 
-import io.ottla.service.Services;
-import io.ottla.service.produce.DescribeProducers.Registered;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.ProblemException;
-import io.ottla.http.wire.response.Reply;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.service.Services;
+import io.ottla.service.produce.DescribeProducers.Registered;
 import io.ottla.state.metadata.Producer;
 import java.time.Instant;
 import java.util.List;

@@ -1,16 +1,8 @@
 package io.ottla.http.handler;
 
-import static io.ottla.security.authorization.Action.CONSUME;
 import static io.ottla.http.routing.RequestHandler.orProblem;
+import static io.ottla.security.authorization.Action.CONSUME;
 
-import io.ottla.service.Services;
-import io.ottla.service.search.DamagedOffsets;
-import io.ottla.service.search.EventFilter;
-import io.ottla.service.search.FoundEvent;
-import io.ottla.service.search.SearchRequest;
-import io.ottla.service.search.SearchResult;
-import io.ottla.service.search.ValueTest;
-import io.ottla.state.group.model.StartFrom;
 import io.ottla.http.codec.EventJson;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.json.InvalidJsonException;
@@ -19,9 +11,17 @@ import io.ottla.http.json.KeyPointer;
 import io.ottla.http.json.PointedValue;
 import io.ottla.http.json.Utf8;
 import io.ottla.http.problem.ProblemException;
-import io.ottla.http.wire.response.Reply;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.service.Services;
+import io.ottla.service.search.DamagedOffsets;
+import io.ottla.service.search.EventFilter;
+import io.ottla.service.search.FoundEvent;
+import io.ottla.service.search.SearchRequest;
+import io.ottla.service.search.SearchResult;
+import io.ottla.service.search.ValueTest;
+import io.ottla.state.group.model.StartFrom;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;

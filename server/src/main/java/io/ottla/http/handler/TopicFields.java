@@ -4,11 +4,11 @@ import static java.util.stream.Collectors.joining;
 
 import io.ottla.http.codec.Fields;
 import io.ottla.http.json.InvalidJsonException;
-import io.ottla.storage.record.Compression;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.TimestampType;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
+import io.ottla.storage.record.Compression;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.OptionalDouble;

@@ -1,8 +1,8 @@
 package io.ottla.http.handler;
 
+import io.ottla.http.json.JsonDocument;
 import io.ottla.service.admin.TopicDescription;
 import io.ottla.service.transaction.DescribeTransactions.TransactionDescription;
-import io.ottla.http.json.JsonDocument;
 import io.ottla.state.metadata.TopicConfig;
 import java.time.Instant;
 import java.util.List;

@@ -1,9 +1,17 @@
 package io.ottla.http.handler;
 
+import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.OPERATE;
-import static io.ottla.http.routing.RequestHandler.orProblem;
 
+import io.ottla.http.codec.Fields;
+import io.ottla.http.codec.SummaryView;
+import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.json.KnownFields;
+import io.ottla.http.problem.ProblemException;
+import io.ottla.http.routing.Request;
+import io.ottla.http.routing.Route;
+import io.ottla.http.wire.response.Reply;
 import io.ottla.service.Services;
 import io.ottla.service.admin.TopicDescription;
 import io.ottla.service.admin.Topics;
@@ -13,14 +21,6 @@ import io.ottla.service.fetch.Volume;
 import io.ottla.service.fetch.VolumeRequest;
 import io.ottla.service.monitoring.TopicSummary;
 import io.ottla.state.group.model.StartFrom;
-import io.ottla.http.codec.Fields;
-import io.ottla.http.codec.SummaryView;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.json.KnownFields;
-import io.ottla.http.problem.ProblemException;
-import io.ottla.http.wire.response.Reply;
-import io.ottla.http.routing.Request;
-import io.ottla.http.routing.Route;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;

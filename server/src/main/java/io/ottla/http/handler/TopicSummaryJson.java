@@ -1,7 +1,7 @@
 package io.ottla.http.handler;
 
-import io.ottla.service.monitoring.TopicSummary;
 import io.ottla.http.json.JsonDocument;
+import io.ottla.service.monitoring.TopicSummary;
 import io.ottla.state.metadata.Topic;
 import java.util.Optional;
 import java.util.OptionalDouble;

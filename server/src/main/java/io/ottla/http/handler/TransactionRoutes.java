@@ -1,38 +1,38 @@
 package io.ottla.http.handler;
 
+import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.CONSUME;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.OPERATE;
 import static io.ottla.security.authorization.Action.PRODUCE;
-import static io.ottla.http.routing.RequestHandler.orProblem;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.http.codec.Fields;
+import io.ottla.http.codec.ProducerNumbers;
+import io.ottla.http.codec.TransactionParser;
+import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.json.KnownFields;
+import io.ottla.http.problem.Problem;
+import io.ottla.http.problem.ProblemException;
+import io.ottla.http.routing.Request;
+import io.ottla.http.routing.Route;
+import io.ottla.http.wire.head.Media;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.service.consumer.offset.CommitRequest;
 import io.ottla.service.consumer.offset.CommitResult;
 import io.ottla.service.queue.Lease;
 import io.ottla.service.queue.ServedQueue;
-import io.ottla.cluster.api.ServingCluster;
 import io.ottla.service.transaction.DescribeTransactions;
 import io.ottla.service.transaction.DescribeTransactions.HeldPartition;
 import io.ottla.service.transaction.PublishAndCommit;
 import io.ottla.service.transaction.PublishAndCommit.CommittedTransaction;
 import io.ottla.service.transaction.PublishAndCommit.TransactionRequest;
-import io.ottla.http.codec.Fields;
-import io.ottla.http.codec.ProducerNumbers;
-import io.ottla.http.codec.TransactionParser;
-import io.ottla.http.wire.head.Media;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.json.KnownFields;
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
-import io.ottla.http.wire.response.Reply;
-import io.ottla.http.routing.Request;
-import io.ottla.http.routing.Route;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -120,8 +120,8 @@ public final class TransactionRoutes {
             done.commit().map(CommitResult::committed)));
   }
 
-  private ServiceResult<CommittedTransaction> run(Permissions caller, Fields fields, TransactionRequest wanted)
-      throws InvalidJsonException {
+  private ServiceResult<CommittedTransaction> run(
+      Permissions caller, Fields fields, TransactionRequest wanted) throws InvalidJsonException {
     PublishAndCommit transaction = use.publishAndCommit(caller);
     boolean commits = fields.has("consumer_id") || fields.has("cursor") || fields.has("offsets");
     if (fields.has("queue") || fields.has("accept")) {

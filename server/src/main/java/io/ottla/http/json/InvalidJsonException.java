@@ -1,7 +1,7 @@
 package io.ottla.http.json;
 
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 
 /**
  * Signals that a request cannot be read. The refusal names the field and the reason. Carries no

@@ -1,8 +1,8 @@
 package io.ottla.http.json;
 
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.http.json.JsonScan.Finding;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.ObjectReadContext;

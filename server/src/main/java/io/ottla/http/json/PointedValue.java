@@ -1,7 +1,7 @@
 package io.ottla.http.json;
 
-import io.ottla.service.search.ValueTest;
 import io.ottla.http.json.JsonScan.Finding;
+import io.ottla.service.search.ValueTest;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Optional;

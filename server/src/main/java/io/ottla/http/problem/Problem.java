@@ -1,10 +1,10 @@
 package io.ottla.http.problem;
 
+import io.ottla.http.json.JsonBuffer;
 import io.ottla.platform.result.Appended;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.http.json.JsonBuffer;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;

@@ -2,17 +2,17 @@ package io.ottla.http.proxy;
 
 import io.helidon.webserver.CloseConnectionException;
 import io.helidon.webserver.ConnectionContext;
-import io.ottla.platform.result.Appended;
 import io.ottla.cluster.membership.Nodes;
-import io.ottla.http.wire.body.StreamingRequestBody;
-import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
+import io.ottla.http.wire.body.StreamingRequestBody;
+import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.wire.response.DisconnectDetector;
 import io.ottla.http.wire.response.ForwardedResponse;
 import io.ottla.http.wire.response.SlowClients;
 import io.ottla.http.wire.response.SlowClients.WatchedClient;
 import io.ottla.platform.concurrent.RecurringTask;
+import io.ottla.platform.result.Appended;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -68,7 +68,8 @@ public final class RequestForwarder implements AutoCloseable {
   }
 
   /** Begins to look after connections to the leading node, and counts what they carry. */
-  public static RequestForwarder start(Nodes nodes, SlowClients slowClients, ForwardedRequestCounter counts) {
+  public static RequestForwarder start(
+      Nodes nodes, SlowClients slowClients, ForwardedRequestCounter counts) {
     RequestForwarder relay = new RequestForwarder(nodes, slowClients, counts);
     relay.watch.start(Thread.ofPlatform().daemon());
     return relay;

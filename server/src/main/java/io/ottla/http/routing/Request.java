@@ -1,14 +1,14 @@
 package io.ottla.http.routing;
 
-import io.ottla.security.authentication.Principal;
-import io.ottla.security.authorization.Permissions;
-import io.ottla.platform.memory.MemoryReservation;
-import io.ottla.service.consumer.poll.WaitingClient;
-import io.ottla.state.group.model.MemberClient;
 import io.ottla.http.codec.Fields;
-import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
+import io.ottla.http.wire.head.RequestHeaders;
+import io.ottla.platform.memory.MemoryReservation;
+import io.ottla.security.authentication.Principal;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.service.consumer.poll.WaitingClient;
+import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.metadata.Names;
 import java.util.List;
 import java.util.Map;
@@ -129,7 +129,8 @@ public record Request(
    * @param request the memory for the objects that are made of its body
    * @param answer the memory for the answer to its client
    */
-  public record RequestMemory(MemoryReservation request, MemoryReservation answer) implements AutoCloseable {
+  public record RequestMemory(MemoryReservation request, MemoryReservation answer)
+      implements AutoCloseable {
     /** Returns memory without a limit, for a request that is alone. */
     public static RequestMemory unbounded() {
       return new RequestMemory(MemoryReservation.unbounded(), MemoryReservation.unbounded());

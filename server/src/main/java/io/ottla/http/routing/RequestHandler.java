@@ -1,11 +1,11 @@
 package io.ottla.http.routing;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 
 /**
  * Answers the requests of one route: reads a request, calls one use case and writes its result.
@@ -20,7 +20,8 @@ public interface RequestHandler {
   static <T> T orProblem(ServiceResult<T> answer) throws ProblemException {
     return switch (answer) {
       case ServiceResult.Ok<T>(T value) -> value;
-      case ServiceResult.Refused<T>(ServiceError refusal) -> throw new ProblemException(Problem.of(refusal));
+      case ServiceResult.Refused<T>(ServiceError refusal) ->
+          throw new ProblemException(Problem.of(refusal));
     };
   }
 }

@@ -1,12 +1,12 @@
 package io.ottla.http.routing;
 
-import io.ottla.security.authorization.Action;
-import io.ottla.security.authorization.Permissions;
-import io.ottla.http.wire.head.Media;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.ProblemException;
+import io.ottla.http.wire.head.Media;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.http.wire.response.SlowClients;
+import io.ottla.security.authorization.Action;
+import io.ottla.security.authorization.Permissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package io.ottla.http.security;
 
+import io.ottla.http.problem.Problem;
 import io.ottla.security.authentication.ClientSubnet;
 import io.ottla.security.authentication.OwnerCounts;
-import io.ottla.http.problem.Problem;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.Map;

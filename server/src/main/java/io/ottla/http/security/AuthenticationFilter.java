@@ -2,19 +2,19 @@ package io.ottla.http.security;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ottla.security.authentication.ClientCertificates;
-import io.ottla.security.authentication.AuthenticatorChain;
-import io.ottla.security.authentication.QuotaTracker;
-import io.ottla.security.authentication.OwnerCounts;
-import io.ottla.security.authentication.Principal;
-import io.ottla.security.authentication.RateLimits;
-import io.ottla.security.authorization.Permissions;
-import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
-import io.ottla.http.wire.response.SlowClients.WatchedClient;
 import io.ottla.http.routing.Route.Permission;
+import io.ottla.http.wire.head.RequestHeaders;
+import io.ottla.http.wire.response.SlowClients.WatchedClient;
 import io.ottla.platform.concurrent.RecurringTask;
+import io.ottla.security.authentication.AuthenticatorChain;
+import io.ottla.security.authentication.ClientCertificates;
+import io.ottla.security.authentication.OwnerCounts;
+import io.ottla.security.authentication.Principal;
+import io.ottla.security.authentication.QuotaTracker;
+import io.ottla.security.authentication.RateLimits;
+import io.ottla.security.authorization.Permissions;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.time.Duration;

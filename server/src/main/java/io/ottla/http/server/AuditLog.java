@@ -2,16 +2,16 @@ package io.ottla.http.server;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ottla.security.authentication.Principal;
-import io.ottla.security.authorization.Action;
 import io.ottla.http.handler.audit.AuditEntries;
 import io.ottla.http.handler.audit.AuditEntry;
 import io.ottla.http.handler.audit.AuditEntry.AuditKind;
-import io.ottla.http.wire.head.RequestHead;
-import io.ottla.http.wire.response.SlowClients.WatchedClient;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.routing.Route.Permission;
+import io.ottla.http.wire.head.RequestHead;
+import io.ottla.http.wire.response.SlowClients.WatchedClient;
+import io.ottla.security.authentication.Principal;
+import io.ottla.security.authorization.Action;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Set;

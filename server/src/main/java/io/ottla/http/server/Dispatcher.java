@@ -4,29 +4,32 @@ import io.helidon.common.buffers.DataReader;
 import io.helidon.http.HeaderNames;
 import io.helidon.http.Headers;
 import io.helidon.webserver.CloseConnectionException;
-import io.ottla.security.authentication.Principal;
-import io.ottla.security.authorization.Action;
-import io.ottla.platform.result.ErrorDetail;
-import io.ottla.service.coordinator.ConsumerRegistration;
-import io.ottla.platform.memory.MemoryReservation;
-import io.ottla.platform.memory.MemoryPool;
+import io.ottla.http.handler.audit.AuditEntries;
+import io.ottla.http.handler.metrics.ServerCounts;
+import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.problem.Problem;
+import io.ottla.http.problem.ProblemException;
+import io.ottla.http.proxy.ForwardingTarget;
+import io.ottla.http.routing.Request;
+import io.ottla.http.routing.Request.RequestMemory;
+import io.ottla.http.routing.RequestHandler;
+import io.ottla.http.routing.Route;
+import io.ottla.http.routing.Route.Handling;
+import io.ottla.http.routing.Route.Permission;
+import io.ottla.http.routing.StreamingRequestHandler;
 import io.ottla.http.security.AuthenticationFilter;
 import io.ottla.http.security.CrossOrigin;
-import io.ottla.http.wire.body.StreamingRequestBody;
+import io.ottla.http.server.NodeRole.Answerer;
+import io.ottla.http.server.RouteTable.Match;
 import io.ottla.http.wire.body.BodyReader;
 import io.ottla.http.wire.body.CountedInput;
 import io.ottla.http.wire.body.FramedBody;
-import io.ottla.http.handler.audit.AuditEntries;
+import io.ottla.http.wire.body.StreamingRequestBody;
 import io.ottla.http.wire.head.HostCheck;
 import io.ottla.http.wire.head.Media;
 import io.ottla.http.wire.head.PercentEncoding;
 import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.wire.head.RequestHeaders;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.handler.metrics.ServerCounts;
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
-import io.ottla.http.proxy.ForwardingTarget;
 import io.ottla.http.wire.response.DisconnectDetector;
 import io.ottla.http.wire.response.Gzip;
 import io.ottla.http.wire.response.Reply;
@@ -35,15 +38,12 @@ import io.ottla.http.wire.response.ReplyWriter;
 import io.ottla.http.wire.response.SlowClients;
 import io.ottla.http.wire.response.SlowClients.WatchedClient;
 import io.ottla.http.wire.response.StreamBody;
-import io.ottla.http.routing.StreamingRequestHandler;
-import io.ottla.http.routing.Request;
-import io.ottla.http.routing.Request.RequestMemory;
-import io.ottla.http.routing.RequestHandler;
-import io.ottla.http.routing.Route;
-import io.ottla.http.routing.Route.Handling;
-import io.ottla.http.routing.Route.Permission;
-import io.ottla.http.server.NodeRole.Answerer;
-import io.ottla.http.server.RouteTable.Match;
+import io.ottla.platform.memory.MemoryPool;
+import io.ottla.platform.memory.MemoryReservation;
+import io.ottla.platform.result.ErrorDetail;
+import io.ottla.security.authentication.Principal;
+import io.ottla.security.authorization.Action;
+import io.ottla.service.coordinator.ConsumerRegistration;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -112,7 +112,8 @@ final class Dispatcher {
     this.streams = streams;
     this.role = new NodeRole(hosts);
     this.context =
-        new StreamingRequestBody.BodyContext(requests, slowClients.limits().silence(), () -> stopping);
+        new StreamingRequestBody.BodyContext(
+            requests, slowClients.limits().silence(), () -> stopping);
   }
 
   /**
@@ -178,7 +179,8 @@ final class Dispatcher {
   boolean handle(RequestHead request, WatchedClient client, DisconnectDetector watch) {
     inFlight.incrementAndGet();
     var memory =
-        new RequestMemory(new MemoryReservation(requests), new MemoryReservation(slowClients.answers()));
+        new RequestMemory(
+            new MemoryReservation(requests), new MemoryReservation(slowClients.answers()));
     try (memory;
         StreamingRequestBody body = open(request, client);
         BodyReader whole = new BodyReader(requests)) {

@@ -7,26 +7,26 @@ import io.helidon.webserver.WebServer;
 import io.helidon.webserver.WebServerConfig;
 import io.helidon.webserver.spi.ServerConnection;
 import io.helidon.webserver.spi.ServerConnectionSelector;
+import io.ottla.cluster.membership.Nodes;
+import io.ottla.http.handler.audit.AuditEntry;
+import io.ottla.http.handler.metrics.KafkaStats;
+import io.ottla.http.proxy.ForwardedConnection;
+import io.ottla.http.proxy.RequestForwarder;
+import io.ottla.http.security.AddressLimit;
+import io.ottla.http.security.AddressQuotas;
+import io.ottla.http.security.AuthenticationFilter;
+import io.ottla.http.security.tls.Handshakes;
+import io.ottla.http.wire.body.BodyReader;
+import io.ottla.http.wire.body.CountedInput;
+import io.ottla.http.wire.head.AllowedOrigins;
+import io.ottla.http.wire.head.HostCheck;
+import io.ottla.http.wire.response.SlowClients;
+import io.ottla.platform.memory.MemoryBudget;
+import io.ottla.platform.memory.MemoryPool;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.tls.TlsIdentity;
 import io.ottla.security.token.Tokens;
 import io.ottla.service.Services;
-import io.ottla.platform.memory.MemoryBudget;
-import io.ottla.platform.memory.MemoryPool;
-import io.ottla.cluster.membership.Nodes;
-import io.ottla.http.security.AddressLimit;
-import io.ottla.http.security.AddressQuotas;
-import io.ottla.http.security.AuthenticationFilter;
-import io.ottla.http.wire.body.BodyReader;
-import io.ottla.http.wire.body.CountedInput;
-import io.ottla.http.handler.audit.AuditEntry;
-import io.ottla.http.wire.head.HostCheck;
-import io.ottla.http.wire.head.AllowedOrigins;
-import io.ottla.http.handler.metrics.KafkaStats;
-import io.ottla.http.proxy.ForwardedConnection;
-import io.ottla.http.proxy.RequestForwarder;
-import io.ottla.http.wire.response.SlowClients;
-import io.ottla.http.security.tls.Handshakes;
 import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;
@@ -137,10 +137,14 @@ public final class HttpServer {
    * @param sites the names of the server, and the web pages that may use it
    */
   public record Security(
-      AuthenticatorChain entrance, Optional<Tokens> tokens, Optional<TlsIdentity> tls, AllowedOrigins sites) {
+      AuthenticatorChain entrance,
+      Optional<Tokens> tokens,
+      Optional<TlsIdentity> tls,
+      AllowedOrigins sites) {
     /** Returns no protection but against web pages of other sites. */
     public static Security none(String host) {
-      return new Security(AuthenticatorChain.OPEN, Optional.empty(), Optional.empty(), AllowedOrigins.of(host));
+      return new Security(
+          AuthenticatorChain.OPEN, Optional.empty(), Optional.empty(), AllowedOrigins.of(host));
     }
 
     /**
@@ -255,7 +259,8 @@ public final class HttpServer {
 
   /** Shares the work with the other nodes: the one that leads answers all requests. */
   void serveWith(Nodes nodes) {
-    RequestForwarder made = RequestForwarder.start(nodes, slowClients, dispatcher.counts().passed());
+    RequestForwarder made =
+        RequestForwarder.start(nodes, slowClients, dispatcher.counts().passed());
     relay = made;
     dispatcher.role().passOnBy(made);
 

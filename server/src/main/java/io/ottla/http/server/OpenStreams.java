@@ -1,9 +1,9 @@
 package io.ottla.http.server;
 
-import io.ottla.http.security.AddressLimit;
-import io.ottla.http.security.AddressQuotas;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
+import io.ottla.http.security.AddressLimit;
+import io.ottla.http.security.AddressQuotas;
 import io.ottla.http.wire.response.SlowClients.WatchedClient;
 import io.ottla.http.wire.response.StreamBody;
 import java.net.SocketAddress;

@@ -1,13 +1,13 @@
 package io.ottla.http.server;
 
 import io.helidon.webserver.CloseConnectionException;
-import io.ottla.platform.result.Appended;
-import io.ottla.http.wire.head.RequestHead;
-import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
-import io.ottla.http.wire.response.Reply;
 import io.ottla.http.server.RouteTable.Match;
+import io.ottla.http.wire.head.RequestHead;
+import io.ottla.http.wire.head.RequestHeaders;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.Appended;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,10 +1,10 @@
 package io.ottla.http.server;
 
-import io.ottla.http.wire.head.PercentEncoding;
-import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Route;
+import io.ottla.http.wire.head.PercentEncoding;
+import io.ottla.http.wire.head.RequestHead;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -12,7 +12,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
  * @param body the parsed request. Byte fields are parts of the received frame, which is not reused
  * @param seat the broker that the client has asked
  */
-public record Call<T extends ApiMessage>(short version, T body, ListenerBroker seat, Client client) {
+public record Call<T extends ApiMessage>(
+    short version, T body, ListenerBroker seat, Client client) {
   /** The use cases of the deployment. */
   public Services useCases() {
     return client.useCases();

@@ -1,16 +1,16 @@
 package io.ottla.kafka.server;
 
-import io.ottla.kafka.handler.cluster.ClusterApis;
 import io.ottla.kafka.handler.cluster.AutoTopicCreation;
+import io.ottla.kafka.handler.cluster.ClusterApis;
 import io.ottla.kafka.handler.fetch.FetchApis;
 import io.ottla.kafka.handler.group.GroupApis;
 import io.ottla.kafka.handler.produce.ProduceApis;
-import io.ottla.kafka.request.Api;
-import io.ottla.kafka.request.Call;
-import io.ottla.kafka.request.Response;
 import io.ottla.kafka.handler.share.ShareGroups;
 import io.ottla.kafka.handler.topic.TopicApis;
 import io.ottla.kafka.handler.transaction.TransactionApis;
+import io.ottla.kafka.request.Api;
+import io.ottla.kafka.request.Call;
+import io.ottla.kafka.request.Response;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

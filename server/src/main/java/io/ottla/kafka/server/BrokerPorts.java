@@ -1,9 +1,9 @@
 package io.ottla.kafka.server;
 
-import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.api.KafkaEndpoints;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.platform.concurrent.RecurringTask;
 import java.io.IOException;

@@ -1,18 +1,18 @@
 package io.ottla.kafka.server;
 
-import io.ottla.security.authentication.Authentication;
-import io.ottla.security.authentication.AuthenticatorChain;
-import io.ottla.security.authentication.QuotaTracker;
-import io.ottla.security.authentication.Principal;
-import io.ottla.security.authentication.RateLimits;
-import io.ottla.security.authorization.Permissions;
-import io.ottla.service.Services;
 import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.OldestBatches;
 import io.ottla.kafka.request.RefusedBatches;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.sasl.SaslSession;
 import io.ottla.kafka.wire.Wire;
+import io.ottla.security.authentication.Authentication;
+import io.ottla.security.authentication.AuthenticatorChain;
+import io.ottla.security.authentication.Principal;
+import io.ottla.security.authentication.QuotaTracker;
+import io.ottla.security.authentication.RateLimits;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.service.Services;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.ottla.kafka.server;
 
-import io.ottla.security.authentication.ClientSubnet;
-import io.ottla.security.authentication.OwnerCounts;
 import io.ottla.kafka.wire.ClientTimes;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.RecurringTask;
+import io.ottla.security.authentication.ClientSubnet;
+import io.ottla.security.authentication.OwnerCounts;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;

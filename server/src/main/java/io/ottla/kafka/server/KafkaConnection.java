@@ -2,8 +2,8 @@ package io.ottla.kafka.server;
 
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
-import io.ottla.kafka.request.Response;
 import io.ottla.kafka.request.ListenerBroker;
+import io.ottla.kafka.request.Response;
 import io.ottla.kafka.wire.ClientTimes;
 import io.ottla.kafka.wire.ErrorResponses;
 import io.ottla.kafka.wire.FrameHead;
@@ -34,9 +34,9 @@ import org.slf4j.LoggerFactory;
  * it.
  *
  * <p>Each request is handled before the next one is read. Requests to produce, and fetches that
- * wait for records, may be answered later: then {@link PendingResponses} writes their answers. Only a
- * request to produce is begun before these are written. So a client that commits an offset after a
- * publish can rely on the order.
+ * wait for records, may be answered later: then {@link PendingResponses} writes their answers. Only
+ * a request to produce is begun before these are written. So a client that commits an offset after
+ * a publish can rely on the order.
  *
  * <p>A fetch stops waiting for records when a request of another kind arrives behind it, or when
  * the client leaves. Another fetch does not end the wait, or two of them would drive each other.
@@ -73,7 +73,8 @@ final class KafkaConnection {
     this.seat = seat;
     this.service = service;
     this.frames = new FrameReader(wire, times, service.config().requests());
-    this.caller = new ConnectionAuthenticator(service.config().entrance(), wire, service.useCases());
+    this.caller =
+        new ConnectionAuthenticator(service.config().entrance(), wire, service.useCases());
   }
 
   /** The times for which the connection has been waiting for its client. */
@@ -271,7 +272,8 @@ final class KafkaConnection {
     }
     ApiPermission right = ApiPermission.of(api.key());
     if (!right.isIn(caller.rights())) {
-      return ErrorResponses.answer(api.key(), head.version(), request.frame.bytes(), right.refusal())
+      return ErrorResponses.answer(
+              api.key(), head.version(), request.frame.bytes(), right.refusal())
           .<Response>map(Response.Ready::new)
           .orElseGet(() -> new Response.Close("the caller has no right to " + api.key().name));
     }

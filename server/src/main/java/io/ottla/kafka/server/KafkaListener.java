@@ -1,10 +1,10 @@
 package io.ottla.kafka.server;
 
-import io.ottla.security.tls.TlsIdentity;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.kafka.wire.PlainWire;
 import io.ottla.kafka.wire.TlsWire;
 import io.ottla.kafka.wire.Wire;
+import io.ottla.security.tls.TlsIdentity;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
@@ -44,7 +44,8 @@ public final class KafkaListener implements AutoCloseable {
   private volatile boolean closed;
   private volatile long endedNanos;
 
-  private KafkaListener(ServerSocketChannel channel, int port, ListenerBroker seat, Service service) {
+  private KafkaListener(
+      ServerSocketChannel channel, int port, ListenerBroker seat, Service service) {
     this.channel = channel;
     this.port = port;
     this.seat = seat;

@@ -1,12 +1,12 @@
 package io.ottla.kafka.server;
 
+import io.ottla.kafka.handler.cluster.AutoTopicCreation;
+import io.ottla.kafka.request.ListenerBroker;
+import io.ottla.platform.memory.MemoryBudget;
+import io.ottla.platform.memory.MemoryPool;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.tls.TlsIdentity;
 import io.ottla.service.Services;
-import io.ottla.platform.memory.MemoryBudget;
-import io.ottla.platform.memory.MemoryPool;
-import io.ottla.kafka.handler.cluster.AutoTopicCreation;
-import io.ottla.kafka.request.ListenerBroker;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;

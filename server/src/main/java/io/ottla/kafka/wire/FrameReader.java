@@ -1,7 +1,7 @@
 package io.ottla.kafka.wire;
 
-import io.ottla.platform.memory.MemoryPool;
 import io.ottla.kafka.wire.InvalidFrameException.Speaks;
+import io.ottla.platform.memory.MemoryPool;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -38,7 +38,8 @@ public final class IoScheduler {
    *
    * @param onFailed called at the first failure, of any kind, which ends the repetition
    */
-  public void every(Duration pause, IdleTracker activity, Chore chore, Consumer<Throwable> onFailed) {
+  public void every(
+      Duration pause, IdleTracker activity, Chore chore, Consumer<Throwable> onFailed) {
     Repetition repetition = new Repetition(pause, activity, chore, onFailed);
     long idleMs = Math.max(pause.toMillis(), IdleTracker.LONGEST_SLEEP.toMillis());
     var _ =

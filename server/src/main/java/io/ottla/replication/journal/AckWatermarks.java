@@ -1,8 +1,8 @@
 package io.ottla.replication.journal;
 
-import io.ottla.platform.disk.Disk;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.IoScheduler;
+import io.ottla.platform.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -50,7 +50,10 @@ public final class AckWatermarks implements AutoCloseable {
   private volatile Map<UUID, AckWatermark> notes;
 
   private AckWatermarks(
-      int brokerId, AckWatermarkFile file, Optional<Map<UUID, AckWatermark>> notes, IoScheduler thread) {
+      int brokerId,
+      AckWatermarkFile file,
+      Optional<Map<UUID, AckWatermark>> notes,
+      IoScheduler thread) {
     this.brokerId = brokerId;
     this.file = file;
     this.whole = notes.isPresent();

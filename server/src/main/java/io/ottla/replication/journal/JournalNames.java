@@ -81,7 +81,9 @@ public final class JournalNames {
    */
   public static JournalNames open(Disk disk, Path journal) throws IOException {
     return new JournalNames(
-        disk, journal, TruncationMarker.read(disk, journal).map(TruncationMarker::from).orElse(NOWHERE));
+        disk,
+        journal,
+        TruncationMarker.read(disk, journal).map(TruncationMarker::from).orElse(NOWHERE));
   }
 
   /**

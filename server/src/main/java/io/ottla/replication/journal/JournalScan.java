@@ -49,7 +49,8 @@ public final class JournalScan {
    * @param checkpoint the place of the newest whole checkpoint, {@link TermIndex#INITIAL_VALUE} if
    *     there is none
    */
-  public static JournalStatus judge(Disk disk, Path journal, TermIndex checkpoint) throws IOException {
+  public static JournalStatus judge(Disk disk, Path journal, TermIndex checkpoint)
+      throws IOException {
     JournalRepair mender = new JournalRepair(disk, journal);
     mender.finish();
     TruncationRecovery.settle(disk, mender, journal);

@@ -1,8 +1,8 @@
 package io.ottla.replication.rebuild;
 
+import io.ottla.platform.concurrent.IoScheduler;
 import io.ottla.platform.disk.Disk.OpenMode;
 import io.ottla.platform.disk.DiskFile;
-import io.ottla.platform.concurrent.IoScheduler;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.ReplicatedState.PinnedFile;
 import io.ottla.replication.transport.RaftBrokerConfig;
@@ -23,7 +23,8 @@ public final class LocalReplicaSource implements ReplicaSource {
   private @Nullable PinnedFile opened;
   private @Nullable DiskFile file;
 
-  public LocalReplicaSource(RaftBrokerConfig source, Checkpoint checkpoint, IoScheduler.Chore unpin) {
+  public LocalReplicaSource(
+      RaftBrokerConfig source, Checkpoint checkpoint, IoScheduler.Chore unpin) {
     this.source = source;
     this.checkpoint = checkpoint;
     this.unpin = unpin;

@@ -1,12 +1,12 @@
 package io.ottla.replication.remote;
 
-import io.ottla.replication.rpc.Frame;
-import io.ottla.replication.rpc.PeerService;
-import io.ottla.replication.remote.PinnedSources.SourceLease;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.journal.AckWatermark;
 import io.ottla.replication.journal.JournalScan;
+import io.ottla.replication.remote.PinnedSources.SourceLease;
+import io.ottla.replication.rpc.Frame;
+import io.ottla.replication.rpc.PeerService;
 import io.ottla.replication.transport.BrokerLink;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.replication.transport.LinkRpc;

@@ -1,10 +1,10 @@
 package io.ottla.replication.remote;
 
+import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.rpc.Frame;
 import io.ottla.replication.rpc.PeerClient;
 import io.ottla.replication.rpc.PeerLatency;
-import io.ottla.replication.api.GroupSpec;
-import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.transport.BrokerLink;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.replication.transport.ReplicaLink;

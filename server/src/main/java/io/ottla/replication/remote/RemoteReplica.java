@@ -13,8 +13,8 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The link of one leader to a replica on another machine, with a {@link SerialRpcSender} for entries and
- * one for what goes beside them. Thread-safe. {@link #append} never waits.
+ * The link of one leader to a replica on another machine, with a {@link SerialRpcSender} for
+ * entries and one for what goes beside them. Thread-safe. {@link #append} never waits.
  *
  * <p>Once anything fails, the link is closed, and its leader takes another one. So a request that
  * got no reply in time is never followed by another one on the same connection. Connections that

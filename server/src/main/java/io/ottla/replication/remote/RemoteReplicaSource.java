@@ -1,11 +1,11 @@
 package io.ottla.replication.remote;
 
-import io.ottla.replication.rpc.CallRefusedException;
-import io.ottla.replication.rpc.Frame;
-import io.ottla.replication.rpc.PeerClient;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicatedState.PinnedFile;
+import io.ottla.replication.rpc.CallRefusedException;
+import io.ottla.replication.rpc.Frame;
+import io.ottla.replication.rpc.PeerClient;
 import io.ottla.replication.transport.ReplicaSource;
 import java.io.IOException;
 import java.nio.ByteBuffer;

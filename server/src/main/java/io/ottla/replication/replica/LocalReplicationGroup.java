@@ -86,7 +86,8 @@ public final class LocalReplicationGroup implements ReplicationGroup {
    * @param sinceNanos by {@link System#nanoTime}
    * @return false if some leader was neither proven nor deposed in time
    */
-  public static boolean proveLeaders(Collection<LocalReplicationGroup> groups, long sinceNanos, Duration longest)
+  public static boolean proveLeaders(
+      Collection<LocalReplicationGroup> groups, long sinceNanos, Duration longest)
       throws InterruptedException {
     long startNanos = System.nanoTime();
     while (true) {

@@ -1,7 +1,7 @@
 package io.ottla.replication.replica;
 
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.api.Proposal;
+import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * leader still gets its outcome. Thread-safe.
  */
 public final class PendingProposals {
-  private final ConcurrentNavigableMap<JournalPlace, Proposal> rounds = new ConcurrentSkipListMap<>();
+  private final ConcurrentNavigableMap<JournalPlace, Proposal> rounds =
+      new ConcurrentSkipListMap<>();
 
   /** The place of an entry. No two entries have both the same term and the same index. */
   private record JournalPlace(long term, long index) implements Comparable<JournalPlace> {

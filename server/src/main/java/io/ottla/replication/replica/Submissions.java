@@ -1,7 +1,7 @@
 package io.ottla.replication.replica;
 
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.api.Proposal;
+import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -45,7 +45,8 @@ final class Submissions {
   private volatile @Nullable String ended;
 
   /**
-   * Carries an entry's result through the engine by reference, as {@link Proposal} carries the entry.
+   * Carries an entry's result through the engine by reference, as {@link Proposal} carries the
+   * entry.
    */
   record ResultMessage(Object result) implements Message {
     @Override

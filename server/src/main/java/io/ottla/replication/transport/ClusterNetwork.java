@@ -66,7 +66,8 @@ public final class ClusterNetwork {
 
   /** Adds a group. None of its members may have started yet. */
   public void add(GroupSpec spec) {
-    if (groups.putIfAbsent(spec.number(), new LocalReplicationGroup(spec.number(), activity)) != null) {
+    if (groups.putIfAbsent(spec.number(), new LocalReplicationGroup(spec.number(), activity))
+        != null) {
       throw new IllegalArgumentException("two groups have the number " + spec.number());
     }
     specs.put(spec.number(), spec);

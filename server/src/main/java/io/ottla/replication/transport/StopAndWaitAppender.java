@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
  * meanwhile go together in the next request. Thread-safe.
  *
  * <p>Always true: a reply counts only for the request that it answers, and only while its link is
- * open. A request without a reply is sent again over a new link. {@link HeartbeatSender} go beside the
- * entries to followers on other machines.
+ * open. A request without a reply is sent again over a new link. {@link HeartbeatSender} go beside
+ * the entries to followers on other machines.
  *
  * <h2>Threads</h2>
  *
@@ -192,8 +192,8 @@ final class StopAndWaitAppender extends EntryAppender {
    * force.
    *
    * <p>A follower that is present and still forces counts as heard. Slow disks do not cut a leader
-   * off, since no other leader would be quicker. The {@code StallMonitor} handles replicas that have
-   * stalled for good. A follower on another machine must answer heartbeats to count.
+   * off, since no other leader would be quicker. The {@code StallMonitor} handles replicas that
+   * have stalled for good. A follower on another machine must answer heartbeats to count.
    */
   private void lookAfterWhatIsInFlight() {
     if (!(inFlight.get() instanceof AppendAttempt attempt)) {

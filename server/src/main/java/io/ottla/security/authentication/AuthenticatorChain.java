@@ -27,7 +27,8 @@ public final class AuthenticatorChain {
 
   private record Metered(String credentialId, RateLimits limits) {}
 
-  private AuthenticatorChain(List<Authenticator> authenticators, Optional<ClientCertificates> certificates) {
+  private AuthenticatorChain(
+      List<Authenticator> authenticators, Optional<ClientCertificates> certificates) {
     this.authenticators = List.copyOf(authenticators);
     this.certificates = certificates;
   }
@@ -99,7 +100,8 @@ public final class AuthenticatorChain {
     return caller.limits().equals(RateLimits.NONE)
         ? QuotaTracker.UNLIMITED
         : meters.get(
-            new Metered(caller.credentialId(), caller.limits()), key -> new QuotaTracker(key.limits()));
+            new Metered(caller.credentialId(), caller.limits()),
+            key -> new QuotaTracker(key.limits()));
   }
 
   /** Returns whether the caller may stay: its credentials are valid, and its rights unchanged. */

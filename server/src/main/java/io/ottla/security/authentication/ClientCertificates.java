@@ -2,8 +2,8 @@ package io.ottla.security.authentication;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import io.ottla.security.tls.ClientAuthorities;
 import io.ottla.security.authorization.Permissions;
+import io.ottla.security.tls.ClientAuthorities;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;

@@ -15,7 +15,8 @@ import java.util.OptionalLong;
  */
 public final class QuotaTracker {
   /** The meter of callers without limits. */
-  public static final QuotaTracker UNLIMITED = new QuotaTracker(RateLimits.NONE, TimeMeter.SYSTEM_NANOTIME);
+  public static final QuotaTracker UNLIMITED =
+      new QuotaTracker(RateLimits.NONE, TimeMeter.SYSTEM_NANOTIME);
 
   private final Optional<Bucket> requests;
   private final Optional<Bucket> receivedBytes;

@@ -59,7 +59,8 @@ public record Permissions(Optional<Role> role, List<Grant> grants) {
   public Permissions and(Permissions other) {
     List<Grant> all = new ArrayList<>(grants);
     all.addAll(other.grants);
-    return new Permissions(Stream.concat(role.stream(), other.role.stream()).min(Role::compareTo), all);
+    return new Permissions(
+        Stream.concat(role.stream(), other.role.stream()).min(Role::compareTo), all);
   }
 
   /** Returns whether the action is allowed on anything at all. */

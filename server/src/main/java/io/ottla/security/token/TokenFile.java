@@ -1,11 +1,11 @@
 package io.ottla.security.token;
 
+import io.ottla.platform.disk.Disk;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Grant;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.authorization.Permissions.Role;
 import io.ottla.security.scram.ScramVerifier;
-import io.ottla.platform.disk.Disk;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;

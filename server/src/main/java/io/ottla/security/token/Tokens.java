@@ -78,7 +78,8 @@ public final class Tokens {
   }
 
   /** Creates a token whose users may use no more than this in a second. */
-  public Created create(String name, Permissions rights, RateLimits limits, Optional<Duration> lifetime)
+  public Created create(
+      String name, Permissions rights, RateLimits limits, Optional<Duration> lifetime)
       throws IOException, TokenRefusedException {
     Secret secret = Secret.random();
     Instant now = clock.instant();

@@ -1,8 +1,8 @@
 package io.ottla.server.config;
 
+import io.ottla.cluster.listener.AdvertisedAddress;
 import io.ottla.cluster.membership.NodeConfig;
 import io.ottla.cluster.membership.Nodes;
-import io.ottla.cluster.listener.AdvertisedAddress;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
@@ -120,7 +120,8 @@ final class Consistency {
   /** Checks that each advertised port leads to one broker, of the cluster with the usual ports. */
   private static void checkAdvertised(Configuration configuration, List<String> mistakes) {
     List<AdvertisedAddress> all = configuration.find(Settings.KAFKA_ADVERTISED).orElse(List.of());
-    List<AdvertisedAddress> withPorts = all.stream().filter(each -> each.port().isPresent()).toList();
+    List<AdvertisedAddress> withPorts =
+        all.stream().filter(each -> each.port().isPresent()).toList();
     if (!withPorts.isEmpty() && configuration.get(Settings.KAFKA_PORT).isEmpty()) {
       mistakes.add(
           configuration.mistake(Settings.KAFKA_ADVERTISED, "has a port, but kafka_port is off"));

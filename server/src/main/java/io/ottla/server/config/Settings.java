@@ -1,7 +1,7 @@
 package io.ottla.server.config;
 
-import io.ottla.security.authorization.Permissions;
 import io.ottla.cluster.listener.AdvertisedAddress;
+import io.ottla.security.authorization.Permissions;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 package io.ottla.server.config;
 
-import io.ottla.security.authorization.Permissions;
 import io.ottla.cluster.listener.AdvertisedAddress;
 import io.ottla.http.wire.head.AllowedOrigins;
+import io.ottla.security.authorization.Permissions;
 import java.net.InetAddress;
 import java.net.URI;
 import java.nio.file.Path;
@@ -97,7 +97,10 @@ public final class ValueType<T> {
   /** Returns the type of addresses that Kafka's clients are told. */
   public static ValueType<AdvertisedAddress> advertised() {
     return one(
-        "HOST[:PORT]", "a name or address, with or without a port", List.of(), AdvertisedAddress::parse);
+        "HOST[:PORT]",
+        "a name or address, with or without a port",
+        List.of(),
+        AdvertisedAddress::parse);
   }
 
   /** Returns the type of rights: a role, grants or both, with spaces between them. */

@@ -1,11 +1,5 @@
 package io.ottla.service.admin;
 
-import io.ottla.service.admin.NodeDescription.HostedBroker;
-import io.ottla.service.admin.NodeDescription.MoveDescription;
-import io.ottla.service.admin.NodeDescription.NodeList;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.membership.BrokersStatus;
 import io.ottla.cluster.membership.BrokersStatus.BrokerWord;
@@ -15,6 +9,12 @@ import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.Reassignment;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.TopologyCommand;
+import io.ottla.cluster.runtime.Deployment;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.admin.NodeDescription.HostedBroker;
+import io.ottla.service.admin.NodeDescription.MoveDescription;
+import io.ottla.service.admin.NodeDescription.NodeList;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -96,7 +96,8 @@ public final class AdministerNodes {
             .toList());
   }
 
-  private static MoveDescription describe(DeploymentView view, Reassignment move, BrokersStatus target) {
+  private static MoveDescription describe(
+      DeploymentView view, Reassignment move, BrokersStatus target) {
     int percent =
         target.cluster(move.name().cluster()).map(word -> word.copies().get(move.id())).orElse(0);
     return new MoveDescription(
@@ -187,7 +188,8 @@ public final class AdministerNodes {
     void submit() throws IOException, InterruptedException;
   }
 
-  private static ServiceResult<NodeList> agree(Nodes nodes, NodeChange change, ErrorCode ifRefused) {
+  private static ServiceResult<NodeList> agree(
+      Nodes nodes, NodeChange change, ErrorCode ifRefused) {
     try {
       change.submit();
       return ServiceResult.ok(describe(nodes));

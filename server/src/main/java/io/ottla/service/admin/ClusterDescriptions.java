@@ -1,14 +1,14 @@
 package io.ottla.service.admin;
 
-import io.ottla.service.admin.ClusterDescription.BrokerDescription;
+import io.ottla.cluster.api.AuthorizationContext;
+import io.ottla.cluster.directory.identity.QuarantinedDirectory;
+import io.ottla.cluster.directory.layout.ClusterLayout;
+import io.ottla.cluster.membership.NodeAddress;
 import io.ottla.cluster.runtime.Broker;
 import io.ottla.cluster.runtime.BrokerFailure;
 import io.ottla.cluster.runtime.BrokerState;
 import io.ottla.cluster.runtime.Cluster;
-import io.ottla.cluster.directory.identity.QuarantinedDirectory;
-import io.ottla.cluster.directory.layout.ClusterLayout;
-import io.ottla.cluster.membership.NodeAddress;
-import io.ottla.cluster.api.AuthorizationContext;
+import io.ottla.service.admin.ClusterDescription.BrokerDescription;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
 import java.util.List;

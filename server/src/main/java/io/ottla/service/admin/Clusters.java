@@ -1,16 +1,16 @@
 package io.ottla.service.admin;
 
-import io.ottla.service.admin.ClusterDescription.BrokerDescription;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.Done;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
+import io.ottla.cluster.listener.KafkaPorts;
+import io.ottla.cluster.membership.BrokerControl.BrokerAction;
 import io.ottla.cluster.runtime.Broker;
 import io.ottla.cluster.runtime.BrokerState;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
-import io.ottla.cluster.membership.BrokerControl.BrokerAction;
-import io.ottla.cluster.listener.KafkaPorts;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.admin.ClusterDescription.BrokerDescription;
 import io.ottla.state.metadata.Names;
 import io.ottla.state.metadata.TopicConfig;
 import java.util.Optional;
@@ -178,7 +178,8 @@ public final class Clusters {
     return control(cluster, brokerId, BrokerAction.START);
   }
 
-  private ServiceResult<BrokerDescription> control(String cluster, int brokerId, BrokerAction action) {
+  private ServiceResult<BrokerDescription> control(
+      String cluster, int brokerId, BrokerAction action) {
     return find(cluster, brokerId)
         .then(
             found -> {

@@ -1,11 +1,11 @@
 package io.ottla.service.admin;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
+import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.OfflineCluster;
-import io.ottla.cluster.api.AuthorizationContext;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;

@@ -1,10 +1,10 @@
 package io.ottla.service.admin;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.AuthorizedDirectory;
+import io.ottla.cluster.runtime.Deployment;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import java.util.List;
 import java.util.Optional;
 

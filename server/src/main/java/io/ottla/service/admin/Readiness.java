@@ -1,12 +1,12 @@
 package io.ottla.service.admin;
 
+import io.ottla.cluster.membership.DeploymentView.Listed;
+import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.runtime.Broker;
 import io.ottla.cluster.runtime.BrokerState;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.OfflineCluster;
-import io.ottla.cluster.membership.DeploymentView.Listed;
-import io.ottla.cluster.membership.Nodes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.ottla.service.admin;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.membership.DeploymentView;
 import io.ottla.cluster.membership.Nodes;
+import io.ottla.cluster.runtime.Cluster;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
 import java.time.Duration;
@@ -59,10 +59,12 @@ final class SplitCluster {
   }
 
   private static ServiceResult<Cluster> cannot(String reason) {
-    return ServiceResult.refused(ServiceError.of(ErrorCode.NOT_ENOUGH_NODES, reason).inField("num_brokers"));
+    return ServiceResult.refused(
+        ServiceError.of(ErrorCode.NOT_ENOUGH_NODES, reason).inField("num_brokers"));
   }
 
-  private static ServiceResult<Cluster> await(int brokers, Cluster cluster) throws InterruptedException {
+  private static ServiceResult<Cluster> await(int brokers, Cluster cluster)
+      throws InterruptedException {
     long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
     while (cluster.identity().dataGroups() < brokers || !cluster.reasonsNotReady().isEmpty()) {
       if (System.nanoTime() - deadlineNanos > 0) {

@@ -1,16 +1,16 @@
 package io.ottla.service.admin;
 
-import io.ottla.service.admin.TopicDescription.PartitionDescription;
-import io.ottla.service.admin.TopicDescription.ReplicaDescription;
+import io.ottla.cluster.api.AuthorizationContext;
+import io.ottla.cluster.directory.layout.ClusterLayout;
+import io.ottla.cluster.membership.PartitionExtents.ReplicaExtent;
 import io.ottla.cluster.runtime.Broker;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.ClusterDataGroup;
-import io.ottla.cluster.directory.layout.ClusterLayout;
-import io.ottla.cluster.membership.PartitionExtents.ReplicaExtent;
-import io.ottla.cluster.api.AuthorizationContext;
-import io.ottla.state.partition.PartitionReader.Extent;
-import io.ottla.state.metadata.Topic;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
+import io.ottla.service.admin.TopicDescription.PartitionDescription;
+import io.ottla.service.admin.TopicDescription.ReplicaDescription;
+import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.PartitionReader.Extent;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -1,10 +1,10 @@
 package io.ottla.service.admin;
 
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.storage.record.Compression;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.state.metadata.Names;
 import io.ottla.state.metadata.TopicConfig;
+import io.ottla.storage.record.Compression;
 import java.util.Optional;
 
 /** Refuses names and settings of topics that {@code metadata} does not allow. Stateless. */
@@ -20,7 +20,8 @@ final class TopicRules {
     }
     if (Names.isInternal(name)) {
       return Optional.of(
-          ServiceError.of(ErrorCode.INTERNAL_TOPIC, "topics whose names start with __ are Ottla's own")
+          ServiceError.of(
+                  ErrorCode.INTERNAL_TOPIC, "topics whose names start with __ are Ottla's own")
               .inField("name"));
     }
     return Optional.empty();

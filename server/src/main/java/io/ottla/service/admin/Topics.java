@@ -1,19 +1,19 @@
 package io.ottla.service.admin;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.Done;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.InDoubtTopicCreations;
-import io.ottla.storage.record.Compression;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.TimestampType;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
+import io.ottla.storage.record.Compression;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -85,7 +85,9 @@ public final class Topics {
     Optional<ServiceError> bad =
         TopicRules.nameRefusal(request.name())
             .or(() -> creationRefusal(request.partitions().orElse(1), config));
-    return bad.isPresent() ? ServiceResult.refused(bad.get()) : new Clusters(deployment).createFirst();
+    return bad.isPresent()
+        ? ServiceResult.refused(bad.get())
+        : new Clusters(deployment).createFirst();
   }
 
   /**
@@ -142,7 +144,8 @@ public final class Topics {
             plan.config(),
             cluster.view().firstGroupOf(plan.name()));
     ServiceResult<TopicDescription> answer = submit(cluster, command, deadlineNanos);
-    if (answer instanceof ServiceResult.Refused<?>(ServiceError refusal) && refusal.code().retriable()) {
+    if (answer instanceof ServiceResult.Refused<?>(ServiceError refusal)
+        && refusal.code().retriable()) {
       unanswered.add(command);
     }
     return answer;
@@ -168,11 +171,11 @@ public final class Topics {
 
   private static <T> ServiceResult<T> exists(Cluster cluster, String name) {
     return ServiceResult.refused(
-        ErrorCode.TOPIC_EXISTS,
-        "cluster " + cluster.name() + " has a topic " + name + " already");
+        ErrorCode.TOPIC_EXISTS, "cluster " + cluster.name() + " has a topic " + name + " already");
   }
 
-  private ServiceResult<TopicDescription> awaitCreated(Cluster cluster, Topic made, long deadlineNanos) {
+  private ServiceResult<TopicDescription> awaitCreated(
+      Cluster cluster, Topic made, long deadlineNanos) {
     return awaitServed(cluster, made, deadlineNanos)
         .then(
             topic -> {
@@ -267,7 +270,8 @@ public final class Topics {
         .then(found -> planChange(found.cluster(), found.topic(), request));
   }
 
-  private ServiceResult<PlannedChange> planChange(Cluster cluster, Topic topic, TopicRequest request) {
+  private ServiceResult<PlannedChange> planChange(
+      Cluster cluster, Topic topic, TopicRequest request) {
     TopicConfig config = request.over(topic.config());
     int partitions = request.partitions().orElse(topic.partitions());
     Optional<ServiceError> badPartitions =
@@ -368,7 +372,8 @@ public final class Topics {
    * Waits until every partition of the topic can be written. Returns {@code NOT_READY} if that
    * takes too long; the topic exists and becomes writable later.
    */
-  private static ServiceResult<Topic> awaitServed(Cluster cluster, Topic topic, long deadlineNanos) {
+  private static ServiceResult<Topic> awaitServed(
+      Cluster cluster, Topic topic, long deadlineNanos) {
     return await(cluster, () -> cluster.upkeep().reconciler().isServed(topic), deadlineNanos)
         ? ServiceResult.ok(topic)
         : ServiceResult.refused(
@@ -382,7 +387,8 @@ public final class Topics {
    * Waits until every partition of the topic can be written and has the topic's settings. Returns
    * {@code NOT_READY} if that takes too long.
    */
-  private static ServiceResult<Topic> awaitConfigured(Cluster cluster, Topic topic, long deadlineNanos) {
+  private static ServiceResult<Topic> awaitConfigured(
+      Cluster cluster, Topic topic, long deadlineNanos) {
     return await(cluster, () -> cluster.upkeep().reconciler().isConfigured(topic), deadlineNanos)
         ? ServiceResult.ok(topic)
         : ServiceResult.refused(

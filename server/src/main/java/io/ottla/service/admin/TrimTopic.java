@@ -1,18 +1,18 @@
 package io.ottla.service.admin;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ErrorDetail;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
+import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
-import io.ottla.cluster.api.DataGroup;
-import io.ottla.state.partition.DataCommand;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
+import io.ottla.state.partition.DataCommand;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.partition.PartitionReader.Range;
-import io.ottla.state.metadata.Topic;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -57,7 +57,8 @@ public final class TrimTopic {
         .then(found -> trim(found.cluster(), found.topic(), request));
   }
 
-  private static ServiceResult<List<Trimmed>> trim(Cluster cluster, Topic topic, TrimRequest request) {
+  private static ServiceResult<List<Trimmed>> trim(
+      Cluster cluster, Topic topic, TrimRequest request) {
     int first = request.partition().orElse(0);
     int end = request.partition().isPresent() ? first + 1 : topic.partitions();
     List<Trimmed> trimmed = new ArrayList<>();
@@ -76,7 +77,8 @@ public final class TrimTopic {
   private static ServiceResult<Range> trim(
       Cluster cluster, Topic topic, int partition, OptionalLong beforeOffset) {
     if (!topic.hasPartition(partition)) {
-      return ServiceResult.refused(ServiceError.partitionOutOfRange(topic.name(), topic.partitions(), partition));
+      return ServiceResult.refused(
+          ServiceError.partitionOutOfRange(topic.name(), topic.partitions(), partition));
     }
     if (!topic.config().retained()) {
       return ServiceResult.refused(

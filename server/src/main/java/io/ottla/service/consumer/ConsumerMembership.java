@@ -1,8 +1,8 @@
 package io.ottla.service.consumer;
 
-import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
-import io.ottla.service.consumer.poll.PollResponses;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
+import io.ottla.service.consumer.poll.PollResponses;
+import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
 import io.ottla.state.group.GroupReply.Membership;
 import io.ottla.state.metadata.Consumer;
 import java.util.List;

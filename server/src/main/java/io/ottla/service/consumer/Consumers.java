@@ -1,16 +1,16 @@
 package io.ottla.service.consumer;
 
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.platform.result.Done;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.consumer.poll.MemberPoll;
 import io.ottla.service.coordinator.ConsumerLookup;
 import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
 import io.ottla.service.coordinator.ConsumerRegistration;
 import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.service.consumer.poll.MemberPoll;
-import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.state.group.GroupReply.MemberName;
 import io.ottla.state.group.GroupReply.Membership;
 import io.ottla.state.group.GroupRequest;
@@ -83,7 +83,8 @@ public final class Consumers {
     for (int i = 0; i < topics.size(); i++) {
       if (!seen.add(topics.get(i))) {
         return Optional.of(
-            ServiceError.invalid(TOPICS, "topic " + ServiceError.repeated(topics.get(i)) + " is named twice")
+            ServiceError.invalid(
+                    TOPICS, "topic " + ServiceError.repeated(topics.get(i)) + " is named twice")
                 .atIndex(i));
       }
     }
@@ -105,7 +106,8 @@ public final class Consumers {
         .orElseGet(() -> ServiceResult.ok(cluster));
   }
 
-  private Optional<ServiceError> refusal(ServingCluster cluster, String topic, Optional<String> group) {
+  private Optional<ServiceError> refusal(
+      ServingCluster cluster, String topic, Optional<String> group) {
     return directory.permit().refusalOfTopic(cluster.name(), topic, group);
   }
 
@@ -120,7 +122,8 @@ public final class Consumers {
       cluster =
           cluster.then(
               one -> {
-                ServiceResult<Topic> topic = at(index, ConsumerLookup.topic(one, topics.get(index)));
+                ServiceResult<Topic> topic =
+                    at(index, ConsumerLookup.topic(one, topics.get(index)));
                 return topic.then(_ -> ServiceResult.ok(one));
               });
     }
@@ -213,7 +216,8 @@ public final class Consumers {
    */
   private ServiceResult<Done> leaveAgain(ServingCluster cluster, MemberName member) {
     ServiceResult<Done> left = coordinators.leave(cluster, member);
-    return left instanceof ServiceResult.Refused<Done>(ServiceError refusal) && refusal.isOfOtherNode()
+    return left instanceof ServiceResult.Refused<Done>(ServiceError refusal)
+            && refusal.isOfOtherNode()
         ? ServiceResult.ok(Done.DONE)
         : left;
   }

@@ -1,24 +1,24 @@
 package io.ottla.service.consumer;
 
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.cluster.api.AuthorizationContext;
+import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.LeaderQuery;
+import io.ottla.cluster.api.LeaderRetry;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.GroupDescription.MemberDescription;
 import io.ottla.service.consumer.GroupDescription.OwnedPartition;
 import io.ottla.service.consumer.GroupDescription.Summary;
+import io.ottla.service.consumer.offset.DescribeOffsets;
+import io.ottla.service.consumer.offset.OffsetsResult.PartitionProgress;
+import io.ottla.service.consumer.poll.PollEvents.PollResult;
+import io.ottla.service.consumer.poll.PollResponses;
+import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.CoordinatorRuntime.GroupPositions;
 import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.service.coordinator.CoordinatorErrors;
-import io.ottla.cluster.api.LeaderRetry;
-import io.ottla.service.consumer.offset.DescribeOffsets;
-import io.ottla.service.consumer.offset.OffsetsResult.PartitionProgress;
-import io.ottla.service.consumer.poll.PollResponses;
-import io.ottla.service.consumer.poll.PollEvents.PollResult;
-import io.ottla.cluster.api.DataGroup;
-import io.ottla.cluster.api.LeaderQuery;
-import io.ottla.cluster.api.AuthorizationContext;
-import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.state.group.GroupReply.MemberName;
 import io.ottla.state.group.GroupReply.Membership;
 import io.ottla.state.group.model.Group;
@@ -132,7 +132,8 @@ public final class DescribeConsumerGroups {
                                                 cluster, seen, progress.partitions(), timesMs)))));
   }
 
-  private static ServiceResult<Map<MemberName, Long>> lastSeenMs(CoordinatorRuntime runner, Group group) {
+  private static ServiceResult<Map<MemberName, Long>> lastSeenMs(
+      CoordinatorRuntime runner, Group group) {
     List<MemberName> members =
         group.members().keySet().stream().map(id -> new MemberName(group.name(), id)).toList();
     return runner

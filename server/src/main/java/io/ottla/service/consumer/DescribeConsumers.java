@@ -1,17 +1,17 @@
 package io.ottla.service.consumer;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.service.coordinator.ConsumerLookup;
-import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
-import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.service.coordinator.CoordinatorErrors;
-import io.ottla.cluster.api.LeaderRetry;
+import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery;
-import io.ottla.cluster.api.AuthorizationContext;
+import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.coordinator.ConsumerLookup;
+import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
+import io.ottla.service.coordinator.CoordinatorErrors;
+import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.GroupReply.MemberName;
 import io.ottla.state.group.GroupReply.Membership;
 import io.ottla.state.group.model.Group;
@@ -75,7 +75,8 @@ public final class DescribeConsumers {
         }
       }
     }
-    return ServiceResult.ok(all.stream().sorted(LAST_SEEN_FIRST).limit(most).map(this::describe).toList());
+    return ServiceResult.ok(
+        all.stream().sorted(LAST_SEEN_FIRST).limit(most).map(this::describe).toList());
   }
 
   /** Returns the members of the groups that one coordinator has. */
@@ -141,7 +142,8 @@ public final class DescribeConsumers {
         .of(found.cluster(), group)
         .read(group, _ -> Set.of())
         .map(seen -> ServiceResult.ok(one(found, seen.group())))
-        .orElseGet(() -> ServiceResult.refused(CoordinatorErrors.noCoordinator(found.cluster(), group)));
+        .orElseGet(
+            () -> ServiceResult.refused(CoordinatorErrors.noCoordinator(found.cluster(), group)));
   }
 
   private static ConsumerDescription one(FoundConsumer found, Group group) {

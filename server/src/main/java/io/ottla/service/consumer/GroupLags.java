@@ -1,13 +1,13 @@
 package io.ottla.service.consumer;
 
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.state.partition.PartitionReader;
-import io.ottla.state.partition.PartitionReader.Range;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupHeader.GroupTopic;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.PartitionReader;
+import io.ottla.state.partition.PartitionReader.Range;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,15 +1,15 @@
 package io.ottla.service.coordinator;
 
-import io.ottla.cluster.api.LeaderRetry;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.cluster.api.AuthorizationContext;
+import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
-import io.ottla.state.partition.LeaderReplica;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.Consumer;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.LeaderReplica;
 import java.util.Optional;
 
 /** Finds consumers and the topics that they name. Thread-safe. */
@@ -25,7 +25,8 @@ public final class ConsumerLookup {
    *
    * @param permit the rights of the caller that uses the consumer
    */
-  public record FoundConsumer(ServingCluster cluster, Consumer consumer, AuthorizationContext permit) {
+  public record FoundConsumer(
+      ServingCluster cluster, Consumer consumer, AuthorizationContext permit) {
     public String memberId() {
       return Long.toString(consumer.id());
     }
@@ -95,7 +96,10 @@ public final class ConsumerLookup {
         certain
             ? ServiceError.of(
                 ErrorCode.TOPIC_NOT_FOUND,
-                "there is no topic " + ServiceError.repeated(name) + " in cluster " + cluster.name())
+                "there is no topic "
+                    + ServiceError.repeated(name)
+                    + " in cluster "
+                    + cluster.name())
             : notReady(cluster));
   }
 
@@ -103,7 +107,8 @@ public final class ConsumerLookup {
   public static Optional<ServiceError> outOfRange(Topic topic, int partition) {
     return topic.hasPartition(partition)
         ? Optional.empty()
-        : Optional.of(ServiceError.partitionOutOfRange(topic.name(), topic.partitions(), partition));
+        : Optional.of(
+            ServiceError.partitionOutOfRange(topic.name(), topic.partitions(), partition));
   }
 
   private static ServiceError notFound(long consumerId) {
@@ -111,7 +116,8 @@ public final class ConsumerLookup {
   }
 
   private static ServiceError notReady(ServingCluster cluster) {
-    return ServiceError.of(ErrorCode.NOT_READY, "cluster " + cluster.name() + " is still catching up")
+    return ServiceError.of(
+            ErrorCode.NOT_READY, "cluster " + cluster.name() + " is still catching up")
         .retrySoon();
   }
 }

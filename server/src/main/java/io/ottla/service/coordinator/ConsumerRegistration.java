@@ -1,13 +1,13 @@
 package io.ottla.service.coordinator;
 
-import io.ottla.cluster.api.LeaderRetry;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
-import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.AuthorizationContext;
+import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.metadata.Consumer;
 import io.ottla.state.metadata.MetadataCommand;
@@ -33,7 +33,8 @@ public final class ConsumerRegistration {
   /** Returns a refusal if no consumer may be created in this group. */
   public static Optional<ServiceError> groupRefusal(Optional<String> group) {
     if (group.isPresent() && !Names.isLabel(group.get())) {
-      return Optional.of(ServiceError.invalid("group", "group must have 1 to 249 printable characters"));
+      return Optional.of(
+          ServiceError.invalid("group", "group must have 1 to 249 printable characters"));
     }
     return group.filter(Group::isOfOneAlone).isPresent()
         ? Optional.of(
@@ -46,7 +47,8 @@ public final class ConsumerRegistration {
     return cluster
         .view()
         .queue(group)
-        .map(_ -> ServiceError.of(ErrorCode.GROUP_PROTOCOL, group + " is a queue").inField("group"));
+        .map(
+            _ -> ServiceError.of(ErrorCode.GROUP_PROTOCOL, group + " is a queue").inField("group"));
   }
 
   /** Registers a consumer for a caller with these rights. */
@@ -63,8 +65,10 @@ public final class ConsumerRegistration {
                     cluster, () -> coordinatedHere(new FoundConsumer(cluster, consumer, permit))));
   }
 
-  private static ServiceResult<Consumer> newConsumer(ServingCluster cluster, Optional<String> group) {
-    ServiceResult<Consumer> notReady = ServiceResult.refused(ErrorCode.NOT_READY, "the cluster is not ready");
+  private static ServiceResult<Consumer> newConsumer(
+      ServingCluster cluster, Optional<String> group) {
+    ServiceResult<Consumer> notReady =
+        ServiceResult.refused(ErrorCode.NOT_READY, "the cluster is not ready");
     if (REGISTERED.isBound()) {
       long id = REGISTERED.get();
       return cluster.knows(view -> view.consumer(id).isPresent())

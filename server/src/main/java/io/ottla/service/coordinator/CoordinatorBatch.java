@@ -1,10 +1,10 @@
 package io.ottla.service.coordinator;
 
 import io.ottla.cluster.append.Event;
-import io.ottla.state.transaction.TransactionCommand.Promise;
 import io.ottla.state.group.GroupReply.MemberName;
 import io.ottla.state.group.model.GroupRecord;
 import io.ottla.state.group.model.GroupRecordJson;
+import io.ottla.state.transaction.TransactionCommand.Promise;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

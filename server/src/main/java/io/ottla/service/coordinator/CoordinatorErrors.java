@@ -1,10 +1,10 @@
 package io.ottla.service.coordinator;
 
-import io.ottla.platform.result.ErrorDetail;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.state.group.decision.GroupError;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.ClusterView;
@@ -32,7 +32,8 @@ public final class CoordinatorErrors {
               ErrorCode.CONSUMER_NOT_FOUND,
               "consumer " + memberId + " has left its group meanwhile");
       case GroupError.UnknownGroup(String group) ->
-          ServiceError.of(ErrorCode.GROUP_NOT_FOUND, "there is no group " + ServiceError.repeated(group));
+          ServiceError.of(
+              ErrorCode.GROUP_NOT_FOUND, "there is no group " + ServiceError.repeated(group));
       case GroupError.NotAssigned(TopicPartition partition) ->
           ServiceError.of(
                   ErrorCode.NOT_ASSIGNED,
@@ -44,7 +45,8 @@ public final class CoordinatorErrors {
               "it is not known what the consumer was given: the coordinator is a new one; poll"
                   + " again, or commit by cursor or offsets");
       case GroupError.PollSuperseded() ->
-          ServiceError.of(ErrorCode.POLL_SUPERSEDED, "a newer request of the same consumer has begun");
+          ServiceError.of(
+              ErrorCode.POLL_SUPERSEDED, "a newer request of the same consumer has begun");
       case GroupError.BeyondEnd(TopicPartition partition, long offset, long endOffset) ->
           ServiceError.of(
                   ErrorCode.OFFSET_BEYOND_END,
@@ -90,7 +92,8 @@ public final class CoordinatorErrors {
         OptionalLong.empty());
   }
 
-  public static ServiceError ofOtherNode(ServiceError refusal, DataGroup coordinator, OptionalLong consumer) {
+  public static ServiceError ofOtherNode(
+      ServiceError refusal, DataGroup coordinator, OptionalLong consumer) {
     return coordinator.isLedElsewhere()
         ? refusal.with(new ErrorDetail.OfOtherNode(coordinator::leadingNode, consumer))
         : refusal;

@@ -1,30 +1,24 @@
 package io.ottla.service.coordinator;
 
-import io.ottla.cluster.api.TopicsSnapshot;
-import io.ottla.cluster.api.LeaderRetry;
-import io.ottla.cluster.api.LeaderOffsets;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.cluster.append.Event;
-import io.ottla.cluster.append.PartitionAppend;
-import io.ottla.service.coordinator.CoordinatorBatch.DecidedRecords;
-import io.ottla.service.coordinator.CoordinatorBatch.RoundFate;
 import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.LeaderOffsets;
+import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
-import io.ottla.state.partition.DataCommand;
-import io.ottla.state.partition.DataCommand.OfTransaction;
-import io.ottla.state.partition.DataEntryCodec;
-import io.ottla.state.partition.LeaderReplica;
-import io.ottla.state.partition.CommandResult;
+import io.ottla.cluster.api.TopicsSnapshot;
+import io.ottla.cluster.append.Event;
+import io.ottla.cluster.append.PartitionAppend;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
-import io.ottla.state.transaction.TransactionOutbox.PromisedPart;
-import io.ottla.state.transaction.TransactionCommand.Promise;
-import io.ottla.state.transaction.TransactionResult;
+import io.ottla.replication.api.ReplicationGroup.Leadership;
+import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.service.coordinator.CoordinatorBatch.DecidedRecords;
+import io.ottla.service.coordinator.CoordinatorBatch.RoundFate;
 import io.ottla.state.group.Coordinators;
-import io.ottla.state.group.HttpGroupCoordinator;
 import io.ottla.state.group.GroupReply.MemberName;
+import io.ottla.state.group.HttpGroupCoordinator;
 import io.ottla.state.group.classic.ClassicCoordinator;
 import io.ottla.state.group.classic.ClassicReply.Ticket;
 import io.ottla.state.group.decision.Decision;
@@ -34,11 +28,17 @@ import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupRecord;
 import io.ottla.state.group.model.GroupView;
 import io.ottla.state.group.model.TopicPartition;
-import io.ottla.storage.record.Compression;
 import io.ottla.state.metadata.Names;
 import io.ottla.state.metadata.Topic;
-import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.state.partition.CommandResult;
+import io.ottla.state.partition.DataCommand;
+import io.ottla.state.partition.DataCommand.OfTransaction;
+import io.ottla.state.partition.DataEntryCodec;
+import io.ottla.state.partition.LeaderReplica;
+import io.ottla.state.transaction.TransactionCommand.Promise;
+import io.ottla.state.transaction.TransactionOutbox.PromisedPart;
+import io.ottla.state.transaction.TransactionResult;
+import io.ottla.storage.record.Compression;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -415,7 +415,8 @@ public final class CoordinatorRuntime {
   private CommandResult append(Coordination sender, CoordinatorBatch round) {
     Optional<Topic> offsets = cluster.view().topic(Names.CONSUMER_OFFSETS);
     if (offsets.isEmpty()) {
-      return new CommandResult.NotAppended(CommandResult.Reason.NO_SUCH_PARTITION, "the cluster is not ready");
+      return new CommandResult.NotAppended(
+          CommandResult.Reason.NO_SUCH_PARTITION, "the cluster is not ready");
     }
     List<Event> events = round.events();
     if (!round.promise().equals(Promise.NOTHING)) {
@@ -464,7 +465,9 @@ public final class CoordinatorRuntime {
   private ByteBuffer appending(List<Event> records) {
     UUID offsets = cluster.view().topic(Names.CONSUMER_OFFSETS).orElseThrow().id();
     ByteBuffer batch =
-        dataGroup.accumulator().build(new PartitionAppend.Events(Compression.NONE, records, clock.millis()));
+        dataGroup
+            .accumulator()
+            .build(new PartitionAppend.Events(Compression.NONE, records, clock.millis()));
     return DataEntryCodec.encode(
         List.of(new DataCommand.Append(offsets, dataGroup.number() - 1, batch, Optional.empty())));
   }

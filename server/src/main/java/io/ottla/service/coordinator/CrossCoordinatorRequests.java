@@ -1,14 +1,14 @@
 package io.ottla.service.coordinator;
 
-import io.ottla.cluster.api.LeaderRetry;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.Done;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.PeerQueries.NodeQuestion;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.group.GroupReply.MemberName;
 import io.ottla.state.group.GroupRequest;
 import io.ottla.state.group.GroupRequest.Target;
@@ -71,7 +71,8 @@ public final class CrossCoordinatorRequests {
   }
 
   /** Commits offsets of topics that are being restored. */
-  public ServiceResult<Done> restore(ServingCluster cluster, String group, List<RestoredCommit> commits) {
+  public ServiceResult<Done> restore(
+      ServingCluster cluster, String group, List<RestoredCommit> commits) {
     var question = new RestoreGroup(cluster.name(), group, commits);
     DataGroup dataGroup = GroupCoordinators.dataGroupOf(cluster, group);
     return LeaderRetry.acrossCoordinators(

@@ -1,9 +1,9 @@
 package io.ottla.service.coordinator;
 
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -21,7 +21,8 @@ public final class DeletionChecks {
     return directory.serves(cluster)
         ? Optional.empty()
         : Optional.of(
-            ServiceError.of(ErrorCode.CLUSTER_NOT_FOUND, "cluster " + cluster.name() + " was deleted")
+            ServiceError.of(
+                    ErrorCode.CLUSTER_NOT_FOUND, "cluster " + cluster.name() + " was deleted")
                 .inField("cluster"));
   }
 

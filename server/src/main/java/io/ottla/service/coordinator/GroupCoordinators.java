@@ -1,23 +1,23 @@
 package io.ottla.service.coordinator;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.Done;
-import io.ottla.platform.result.ErrorDetail;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
-import io.ottla.service.coordinator.CoordinatorRuntime.GrantedValue;
-import io.ottla.service.produce.Partitioner;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
-import io.ottla.platform.time.GuardedClock;
-import io.ottla.state.group.GroupReply.Forgotten;
-import io.ottla.state.group.GroupReply.MemberName;
-import io.ottla.state.group.GroupRequest;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.Loop;
 import io.ottla.platform.concurrent.RecurringTask;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.time.GuardedClock;
+import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
+import io.ottla.service.coordinator.CoordinatorRuntime.GrantedValue;
+import io.ottla.service.produce.Partitioner;
+import io.ottla.state.group.GroupReply.Forgotten;
+import io.ottla.state.group.GroupReply.MemberName;
+import io.ottla.state.group.GroupRequest;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -181,7 +181,8 @@ public final class GroupCoordinators implements AutoCloseable {
                           scene.nowMs(),
                           cluster.groupRoom().isCrowded(),
                           scene.ageMs()));
-      if (answer instanceof ServiceResult.Ok<GrantedValue<Forgotten>>(GrantedValue<Forgotten> granted)) {
+      if (answer
+          instanceof ServiceResult.Ok<GrantedValue<Forgotten>>(GrantedValue<Forgotten> granted)) {
         granted.value().members().forEach(member -> forget(cluster, member));
       }
       runner.decideNow(s -> s.coordinators().tick(s.topics(), s.nowMs(), s.ageMs()));

@@ -1,8 +1,8 @@
 package io.ottla.service.coordinator;
 
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.Consumer;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,14 +1,14 @@
 package io.ottla.service.fetch;
 
-import io.ottla.service.fetch.PartitionUnavailable.AbsenceReason;
+import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.service.fetch.FetchBatches.FetchLimits;
 import io.ottla.service.fetch.FetchBatches.FetchedPartition;
 import io.ottla.service.fetch.FetchBatches.WantedBatches;
 import io.ottla.service.fetch.LeaderPartitions.PartitionLead;
+import io.ottla.service.fetch.PartitionUnavailable.AbsenceReason;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
-import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
@@ -52,7 +52,8 @@ final class BatchCollector {
     for (int i = 0; i < places.size(); i++) {
       found.add(
           switch (places.get(i)) {
-            case PartitionLead.Elsewhere(PartitionUnavailable absence) -> new FetchedPartition.Absent(absence);
+            case PartitionLead.Elsewhere(PartitionUnavailable absence) ->
+                new FetchedPartition.Absent(absence);
             case PartitionLead.Here here -> read(here, wanted.get(i));
           });
     }

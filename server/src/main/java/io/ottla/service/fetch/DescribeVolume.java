@@ -1,16 +1,16 @@
 package io.ottla.service.fetch;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.service.coordinator.ConsumerLookup;
-import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.cluster.api.TopicDirectory.TopicRef;
-import io.ottla.state.partition.PartitionReader;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.coordinator.ConsumerLookup;
+import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.state.group.model.StartFrom;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.PartitionReader;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;

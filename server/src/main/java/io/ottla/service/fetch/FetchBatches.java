@@ -1,13 +1,13 @@
 package io.ottla.service.fetch;
 
-import io.ottla.service.fetch.LeaderPartitions.PartitionLead;
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.platform.metrics.TopicTraffic;
+import io.ottla.service.fetch.LeaderPartitions.PartitionLead;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.partition.PartitionReader.Range;
-import io.ottla.platform.metrics.TopicTraffic;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -91,7 +91,8 @@ public final class FetchBatches {
    */
   public Fetching begin(
       ServingCluster cluster, int brokerId, List<WantedBatches> wanted, FetchLimits limits) {
-    return new Fetching(new LeaderPartitions(cluster, brokerId, directory.permit()), wanted, limits);
+    return new Fetching(
+        new LeaderPartitions(cluster, brokerId, directory.permit()), wanted, limits);
   }
 
   /** One fetch. One thread reads it once, and any thread may end its wait. */

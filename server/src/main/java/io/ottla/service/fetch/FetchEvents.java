@@ -1,10 +1,10 @@
 package io.ottla.service.fetch;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.platform.metrics.TopicTraffic;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.fetch.reader.BatchReader;
 import java.time.Duration;
 
 /**

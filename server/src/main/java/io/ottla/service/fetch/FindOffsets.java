@@ -1,15 +1,15 @@
 package io.ottla.service.fetch;
 
-import io.ottla.service.fetch.PartitionUnavailable.AbsenceReason;
-import io.ottla.service.fetch.LeaderPartitions.PartitionLead;
-import io.ottla.state.producer.KafkaProducerStates.LastWrite;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.service.fetch.LeaderPartitions.PartitionLead;
+import io.ottla.service.fetch.PartitionUnavailable.AbsenceReason;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.OffsetLookup;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.partition.PartitionReader.Range;
+import io.ottla.state.producer.KafkaProducerStates.LastWrite;
 import io.ottla.state.transaction.OpenTransactions.FirstWrite;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.segment.LeaderEpochCache;
@@ -104,7 +104,8 @@ public final class FindOffsets {
   public record ActiveProducer(LastWrite last, OptionalLong openOffset) {}
 
   /** The producers of a partition; none if the broker does not answer for it. */
-  public record FoundProducers(Optional<PartitionUnavailable> absence, List<ActiveProducer> producers) {}
+  public record FoundProducers(
+      Optional<PartitionUnavailable> absence, List<ActiveProducer> producers) {}
 
   /** Finds where Kafka's producers stand in a partition that the broker leads. */
   public FoundProducers producers(ServingCluster cluster, int brokerId, RequestedPartition asked) {

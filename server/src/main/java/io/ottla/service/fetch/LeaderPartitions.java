@@ -1,14 +1,14 @@
 package io.ottla.service.fetch;
 
-import io.ottla.service.fetch.PartitionUnavailable.AbsenceReason;
-import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.AuthorizationContext;
+import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.replication.api.ReplicationGroup.Leadership;
+import io.ottla.service.fetch.PartitionUnavailable.AbsenceReason;
+import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
-import io.ottla.state.metadata.Topic;
-import io.ottla.replication.api.ReplicationGroup.Leadership;
 import java.util.Optional;
 
 /**

@@ -1,27 +1,27 @@
 package io.ottla.service.fetch;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ErrorDetail;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.service.coordinator.ConsumerLookup;
-import io.ottla.service.coordinator.DeletionChecks;
-import io.ottla.service.coordinator.CoordinatorErrors;
-import io.ottla.service.fetch.reader.BatchReader;
-import io.ottla.service.fetch.reader.BatchReader.RecordRead;
-import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
-import io.ottla.service.fetch.reader.ReadLimits;
-import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.cluster.api.TopicDirectory.TopicRef;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.coordinator.ConsumerLookup;
+import io.ottla.service.coordinator.CoordinatorErrors;
+import io.ottla.service.coordinator.DeletionChecks;
+import io.ottla.service.fetch.reader.BatchReader;
+import io.ottla.service.fetch.reader.BatchReader.RecordRead;
+import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
+import io.ottla.service.fetch.reader.ReadLimits;
+import io.ottla.service.fetch.reader.RecordCollector;
+import io.ottla.state.group.model.StartFrom;
+import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
-import io.ottla.state.group.model.StartFrom;
 import io.ottla.storage.record.CorruptBatchException;
-import io.ottla.state.metadata.Topic;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -233,14 +233,16 @@ public final class PartitionTail implements AutoCloseable {
         case RecordRead.Taken taken -> new TailRead.Records(taken);
         case RecordRead.OutOfRange range ->
             offset < range.startOffset()
-                ? new TailRead.Other(Optional.of(ServiceResult.refused(gone(offset, range.startOffset()))))
+                ? new TailRead.Other(
+                    Optional.of(ServiceResult.refused(gone(offset, range.startOffset()))))
                 : new TailRead.Records(new RecordRead.Taken(List.of(), offset, range.endOffset()));
         case RecordRead.NoSuchPartition() -> new TailRead.Other(Optional.empty());
       };
     } catch (CorruptBatchException e) {
       return new TailRead.Other(
           Optional.of(
-              ServiceResult.refused(ErrorCode.DAMAGED_RECORD, "damaged record: " + e.getMessage())));
+              ServiceResult.refused(
+                  ErrorCode.DAMAGED_RECORD, "damaged record: " + e.getMessage())));
     } catch (IOException e) {
       return new TailRead.Other(Optional.empty());
     }

@@ -20,7 +20,8 @@ public record RequestedPartition(
     boolean readsCommitted) {
   /** Returns a partition of the topic that has this name now. */
   public static RequestedPartition of(String topic, int partition, OptionalInt leaderEpoch) {
-    return new RequestedPartition(Optional.of(topic), Optional.empty(), partition, leaderEpoch, false);
+    return new RequestedPartition(
+        Optional.of(topic), Optional.empty(), partition, leaderEpoch, false);
   }
 
   /** Returns a partition of the topic with this id. */

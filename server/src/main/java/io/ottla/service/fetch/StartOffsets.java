@@ -1,13 +1,13 @@
 package io.ottla.service.fetch;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.cluster.api.LeaderOffsets;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.state.partition.OffsetLookup;
-import io.ottla.state.partition.PartitionReader;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.state.group.model.StartFrom;
 import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.partition.OffsetLookup;
+import io.ottla.state.partition.PartitionReader;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,16 +1,16 @@
 package io.ottla.service.monitoring;
 
+import io.ottla.cluster.api.PeerQueries.NodeQuestion;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.platform.concurrent.Loop;
+import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.service.consumer.GroupLags;
 import io.ottla.service.monitoring.history.ClusterActivity;
 import io.ottla.service.monitoring.history.Flow;
 import io.ottla.service.monitoring.history.Interval;
 import io.ottla.service.monitoring.history.LastHour;
-import io.ottla.cluster.api.PeerQueries.NodeQuestion;
-import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
-import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.state.group.model.Group;
-import io.ottla.platform.concurrent.Loop;
 import io.ottla.state.metadata.Topic;
 import java.time.InstantSource;
 import java.util.HashMap;

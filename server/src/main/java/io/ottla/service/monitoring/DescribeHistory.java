@@ -1,19 +1,19 @@
 package io.ottla.service.monitoring;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.service.consumer.GroupLags;
-import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.service.coordinator.CoordinatorErrors;
+import io.ottla.cluster.api.AuthorizationContext;
+import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.LeaderRetry;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.consumer.GroupLags;
+import io.ottla.service.consumer.offset.DescribeOffsets;
+import io.ottla.service.coordinator.CoordinatorErrors;
+import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.monitoring.history.ClusterActivity;
 import io.ottla.service.monitoring.history.Flow;
 import io.ottla.service.monitoring.history.LastHour;
-import io.ottla.service.consumer.offset.DescribeOffsets;
-import io.ottla.cluster.api.LeaderQuery;
-import io.ottla.cluster.api.AuthorizationContext;
-import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupTable;
 import java.util.List;
@@ -46,7 +46,9 @@ public final class DescribeHistory {
 
   /** Returns the traffic of those topics of a cluster that the caller may see. */
   public ServiceResult<History<Flow>> ofCluster(Optional<String> cluster) {
-    return directory.cluster(cluster).then(found -> ServiceResult.ok(history(found, traffic(found))));
+    return directory
+        .cluster(cluster)
+        .then(found -> ServiceResult.ok(history(found, traffic(found))));
   }
 
   private Function<ClusterActivity, Optional<Flow>> traffic(ServingCluster cluster) {
@@ -78,7 +80,8 @@ public final class DescribeHistory {
         .cluster(cluster)
         .then(
             found -> {
-              Optional<ServiceError> forbidden = directory.permit().refusalOfGroup(found.name(), group);
+              Optional<ServiceError> forbidden =
+                  directory.permit().refusalOfGroup(found.name(), group);
               return forbidden.isPresent()
                   ? ServiceResult.refused(forbidden.get())
                   : LeaderRetry.in(found, () -> ofKnownGroup(found, group));

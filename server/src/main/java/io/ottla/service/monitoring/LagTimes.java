@@ -1,16 +1,16 @@
 package io.ottla.service.monitoring;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.service.coordinator.CoordinatorRuntime.GroupPositions;
-import io.ottla.service.consumer.offset.DescribeOffsets;
-import io.ottla.service.consumer.offset.OffsetsResult;
-import io.ottla.service.consumer.offset.OffsetsResult.PartitionProgress;
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.platform.concurrent.Loop;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.consumer.offset.DescribeOffsets;
+import io.ottla.service.consumer.offset.OffsetsResult;
+import io.ottla.service.consumer.offset.OffsetsResult.PartitionProgress;
+import io.ottla.service.coordinator.CoordinatorRuntime.GroupPositions;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.TopicPartition;
-import io.ottla.platform.concurrent.Loop;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -83,7 +83,8 @@ public final class LagTimes implements AutoCloseable {
   private static void measure(ServingCluster cluster, Group group, Map<LagKey, Long> measured) {
     Map<TopicPartition, OptionalLong> partitions = new HashMap<>();
     DescribeOffsets.known(group).forEach(one -> partitions.put(one, OptionalLong.empty()));
-    if (DescribeOffsets.progress(cluster, new GroupPositions(group, partitions), AuthorizationContext.UNLIMITED)
+    if (DescribeOffsets.progress(
+            cluster, new GroupPositions(group, partitions), AuthorizationContext.UNLIMITED)
         instanceof ServiceResult.Ok<OffsetsResult>(OffsetsResult progress)) {
       for (PartitionProgress one : progress.partitions()) {
         LagKey reader = new LagKey(cluster.id(), group.name(), one.topic());

@@ -2,9 +2,9 @@ package io.ottla.service.monitoring;
 
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupTable;
+import io.ottla.state.partition.LeaderReplica;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;

@@ -1,5 +1,7 @@
 package io.ottla.service.monitoring;
 
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.DescribeConsumerGroups;
 import io.ottla.service.consumer.DescribeConsumerGroups.Which;
@@ -7,8 +9,6 @@ import io.ottla.service.consumer.GroupDescription.Summary;
 import io.ottla.service.consumer.GroupLags;
 import io.ottla.service.monitoring.history.ClusterActivity;
 import io.ottla.service.monitoring.history.LastHour;
-import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.state.group.model.Group;
 import java.util.List;
 import java.util.Map;

@@ -1,17 +1,17 @@
 package io.ottla.service.monitoring;
 
+import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.GroupLags;
 import io.ottla.service.monitoring.history.Flow;
 import io.ottla.service.monitoring.history.Interval;
 import io.ottla.service.monitoring.history.LastHour;
-import io.ottla.cluster.api.DataGroup;
-import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
-import io.ottla.state.partition.PartitionReader;
-import io.ottla.state.partition.PartitionReader.Extent;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.PartitionReader;
+import io.ottla.state.partition.PartitionReader.Extent;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -41,7 +41,8 @@ public final class SummarizeTopics {
     if (cluster.isPresent()) {
       return directory.cluster(cluster).then(one -> ServiceResult.ok(all(one)));
     }
-    return ServiceResult.ok(directory.clusters().stream().flatMap(one -> all(one).stream()).toList());
+    return ServiceResult.ok(
+        directory.clusters().stream().flatMap(one -> all(one).stream()).toList());
   }
 
   private List<TopicSummary> all(ServingCluster cluster) {

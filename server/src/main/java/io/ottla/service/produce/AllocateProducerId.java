@@ -1,9 +1,9 @@
 package io.ottla.service.produce;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
 import java.time.Duration;
@@ -86,7 +86,8 @@ public final class AllocateProducerId {
 
     private void reserve(ServingCluster cluster, CompletableFuture<ServiceResult<Long>> promise) {
       ServiceResult<Long> first =
-          ServiceResult.refused(ErrorCode.NOT_READY, "the cluster cannot give ids to producers now");
+          ServiceResult.refused(
+              ErrorCode.NOT_READY, "the cluster cannot give ids to producers now");
       try {
         first =
             cluster

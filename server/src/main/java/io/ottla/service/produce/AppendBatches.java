@@ -1,29 +1,29 @@
 package io.ottla.service.produce;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.cluster.append.Accumulator;
-import io.ottla.cluster.append.AccumulatorLimits;
-import io.ottla.cluster.append.PendingAppend;
-import io.ottla.cluster.append.PartitionAppend;
-import io.ottla.cluster.append.PartitionAppend.Condition;
-import io.ottla.service.produce.ProduceEvents.ProduceCounts;
-import io.ottla.state.producer.BatchSequence;
-import io.ottla.state.producer.DedupToken;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.cluster.api.TopicDirectory.TopicRef;
+import io.ottla.cluster.append.Accumulator;
+import io.ottla.cluster.append.AccumulatorLimits;
+import io.ottla.cluster.append.PartitionAppend;
+import io.ottla.cluster.append.PartitionAppend.Condition;
+import io.ottla.cluster.append.PendingAppend;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.produce.ProduceEvents.ProduceCounts;
+import io.ottla.state.metadata.Topic;
+import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.CommandResult.NotAppended;
 import io.ottla.state.partition.CommandResult.Reason;
-import io.ottla.storage.record.BatchValidator;
+import io.ottla.state.producer.BatchSequence;
+import io.ottla.state.producer.DedupToken;
 import io.ottla.storage.record.BatchValidationResult;
+import io.ottla.storage.record.BatchValidator;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
-import io.ottla.state.metadata.Topic;
-import io.ottla.state.metadata.TopicConfig;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -135,7 +135,9 @@ public final class AppendBatches {
 
   private static ServiceResult<Topic> writable(TopicRef found) {
     Optional<ServiceError> refusal = EventRules.refusal(found.topic());
-    return refusal.isPresent() ? ServiceResult.refused(refusal.get()) : ServiceResult.ok(found.topic());
+    return refusal.isPresent()
+        ? ServiceResult.refused(refusal.get())
+        : ServiceResult.ok(found.topic());
   }
 
   /**

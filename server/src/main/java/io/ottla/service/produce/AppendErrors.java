@@ -1,16 +1,16 @@
 package io.ottla.service.produce;
 
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.cluster.api.ServingCluster;
+import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.CommandResult.Appended;
 import io.ottla.state.partition.CommandResult.Known;
 import io.ottla.state.partition.CommandResult.NotAppended;
 import io.ottla.state.partition.CommandResult.Repeated;
 import io.ottla.state.partition.CommandResult.Unknown;
-import io.ottla.state.metadata.Topic;
 
 /** Builds the refusals for shares of one topic that cannot be answered as appended. Immutable. */
 record AppendErrors(ServingCluster cluster, Topic topic) {
@@ -21,7 +21,11 @@ record AppendErrors(ServingCluster cluster, Topic topic) {
   ServiceError of(CommandResult outcome, int partition) {
     String where = "partition " + partition + " of topic " + topic.name() + ": ";
     return switch (outcome) {
-      case Appended _, CommandResult.ByIds _, CommandResult.Worked _, CommandResult.Ruled _, CommandResult.Done _ ->
+      case Appended _,
+          CommandResult.ByIds _,
+          CommandResult.Worked _,
+          CommandResult.Ruled _,
+          CommandResult.Done _ ->
           throw new IllegalStateException("an appended share has no refusal");
       case Known known -> sequenceReused(partition);
       case Repeated repeated -> throw new IllegalStateException("only finished batches repeat so");
@@ -79,8 +83,10 @@ record AppendErrors(ServingCluster cluster, Topic topic) {
       case CLOSED -> retriable(ErrorCode.NOT_READY, detail).notAppended();
       case TOO_LARGE -> ServiceError.of(ErrorCode.BATCH_TOO_LARGE, detail).notAppended();
       case INVALID_BATCH -> ServiceError.of(ErrorCode.INVALID_REQUEST, detail).notAppended();
-      case SEQUENCE_TOO_OLD -> ServiceError.of(ErrorCode.SEQUENCE_TOO_OLD, detail).perhapsAppended();
-      case PRODUCER_EXPIRED -> ServiceError.of(ErrorCode.PRODUCER_EXPIRED, detail).perhapsAppended();
+      case SEQUENCE_TOO_OLD ->
+          ServiceError.of(ErrorCode.SEQUENCE_TOO_OLD, detail).perhapsAppended();
+      case PRODUCER_EXPIRED ->
+          ServiceError.of(ErrorCode.PRODUCER_EXPIRED, detail).perhapsAppended();
       case DOES_NOT_APPLY, APPENDED_BEFORE, SEQUENCE_GAP, PRODUCER_FENCED ->
           throw new IllegalStateException("only finished batches are refused so: " + detail);
       case NO_SUCH_PARTITION ->

@@ -1,22 +1,22 @@
 package io.ottla.service.produce;
 
-import io.ottla.platform.result.ServiceError;
+import io.ottla.cluster.api.TopicDirectory.TopicRef;
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.append.PartitionAppend;
 import io.ottla.cluster.append.PartitionAppend.Condition;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.service.produce.ProduceEvents.ProduceCounts;
 import io.ottla.service.produce.ProduceEvents.ProduceResult;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
 import io.ottla.service.produce.ProduceEvents.StreamRequest;
 import io.ottla.service.produce.ProduceStream.CommittedRange;
-import io.ottla.state.producer.SequenceDedupToken;
-import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
-import io.ottla.cluster.api.TopicDirectory.TopicRef;
+import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.CommandResult.Appended;
 import io.ottla.state.partition.CommandResult.Known;
 import io.ottla.state.partition.CommandResult.Unknown;
-import io.ottla.state.metadata.Topic;
+import io.ottla.state.producer.SequenceDedupToken;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -93,7 +93,8 @@ final class AppendedStream implements ProduceStream {
       if (sending.isEmpty()) {
         return Optional.empty();
       }
-      Optional<ServiceError> noRoom = ProducerCheck.noRoom(target.cluster(), target.topic(), shares);
+      Optional<ServiceError> noRoom =
+          ProducerCheck.noRoom(target.cluster(), target.topic(), shares);
       if (noRoom.isPresent()) {
         return noRoom;
       }
@@ -180,7 +181,8 @@ final class AppendedStream implements ProduceStream {
    * Notes the outcome of each share and returns the refusal of a failed share, if any. A share that
    * may have been appended takes precedence over one that certainly was not.
    */
-  private Optional<ServiceError> settle(List<StreamedPartition> sent, List<@Nullable CommandResult> outcomes) {
+  private Optional<ServiceError> settle(
+      List<StreamedPartition> sent, List<@Nullable CommandResult> outcomes) {
     ServiceError refusal = null;
     boolean perhaps = false;
     for (int k = 0; k < outcomes.size(); k++) {

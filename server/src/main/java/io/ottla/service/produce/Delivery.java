@@ -1,13 +1,13 @@
 package io.ottla.service.produce;
 
-import io.ottla.cluster.append.Accumulator;
-import io.ottla.cluster.append.Event;
-import io.ottla.cluster.append.PendingAppend;
-import io.ottla.cluster.append.PartitionAppend;
-import io.ottla.service.produce.ProduceEvents.ProduceCounts;
-import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.append.Accumulator;
+import io.ottla.cluster.append.Event;
+import io.ottla.cluster.append.PartitionAppend;
+import io.ottla.cluster.append.PendingAppend;
+import io.ottla.service.produce.ProduceEvents.ProduceCounts;
+import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.CommandResult.Appended;
 import io.ottla.state.partition.CommandResult.Known;
@@ -15,7 +15,7 @@ import io.ottla.state.partition.CommandResult.NotAppended;
 import io.ottla.state.partition.CommandResult.Reason;
 import io.ottla.state.partition.CommandResult.Repeated;
 import io.ottla.state.partition.CommandResult.Unknown;
-import io.ottla.state.metadata.Topic;
+import io.ottla.state.producer.SequenceDedupToken;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -131,9 +131,11 @@ final class Delivery {
     long events = 0;
     long bytes = 0;
     for (int k = 0; k < outcomes.length; k++) {
-      CommandResult outcome = outcomes[k] instanceof CommandResult.ByIds ids ? ids.appended() : outcomes[k];
+      CommandResult outcome =
+          outcomes[k] instanceof CommandResult.ByIds ids ? ids.appended() : outcomes[k];
       if (outcome instanceof Appended
-          && shares.get(k).payload() instanceof PartitionAppend.Events(var _, List<Event> appended, var _)) {
+          && shares.get(k).payload()
+              instanceof PartitionAppend.Events(var _, List<Event> appended, var _)) {
         events += appended.size();
         for (int i = 0; i < appended.size(); i++) {
           bytes += appended.get(i).sizeBytes();

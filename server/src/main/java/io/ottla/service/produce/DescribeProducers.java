@@ -1,8 +1,8 @@
 package io.ottla.service.produce;
 
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.Producer;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,11 +1,11 @@
 package io.ottla.service.produce;
 
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.cluster.append.Event;
-import io.ottla.storage.record.Compression;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
+import io.ottla.storage.record.Compression;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -25,7 +25,8 @@ final class EventRules {
   }
 
   /** Returns the reason why the topic does not accept this event, or null if it does. */
-  static @Nullable ServiceError refusal(Topic topic, Event event, Optional<ProducerSequence> producer) {
+  static @Nullable ServiceError refusal(
+      Topic topic, Event event, Optional<ProducerSequence> producer) {
     if (event.id() != null && producer.isPresent()) {
       return ServiceError.invalid(
               "id", "events with ids need no producer_id and sequence: send one or the other")
@@ -34,7 +35,8 @@ final class EventRules {
     TopicConfig config = topic.config();
     Integer partition = event.partition();
     if (partition != null && !topic.hasPartition(partition)) {
-      return ServiceError.partitionOutOfRange(topic.name(), topic.partitions(), partition).notAppended();
+      return ServiceError.partitionOutOfRange(topic.name(), topic.partitions(), partition)
+          .notAppended();
     }
     if (event.key() == null && config.compacted()) {
       return ServiceError.of(

@@ -1,18 +1,18 @@
 package io.ottla.service.produce;
 
-import io.ottla.platform.result.ServiceError;
+import io.ottla.cluster.api.TopicDirectory.TopicRef;
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.append.PartitionAppend;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.service.produce.ProduceEvents.ProduceCounts;
 import io.ottla.service.produce.ProduceEvents.ProduceResult;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult.Committed;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult.Failed;
+import io.ottla.state.partition.CommandResult;
 import io.ottla.state.producer.IdDedupToken;
 import io.ottla.state.producer.IdDedupToken.Fingerprint;
 import io.ottla.state.producer.IdWindow;
-import io.ottla.cluster.api.TopicDirectory.TopicRef;
-import io.ottla.state.partition.CommandResult;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -130,7 +130,8 @@ final class IdDelivery {
   ProduceResult deliver(long deadlineNanos) {
     // Each turn settles at least one event of each partition.
     for (List<PartitionEvents> due = due(); !due.isEmpty(); due = due()) {
-      List<PartitionAppend> shares = due.stream().map(partition -> share(partition, deadlineNanos)).toList();
+      List<PartitionAppend> shares =
+          due.stream().map(partition -> share(partition, deadlineNanos)).toList();
       settle(
           due,
           new Delivery(target.cluster(), target.topic(), shares, deadlineNanos, counts).deliver());

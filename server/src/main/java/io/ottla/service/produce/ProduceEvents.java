@@ -1,28 +1,28 @@
 package io.ottla.service.produce;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.cluster.append.Event;
-import io.ottla.cluster.append.PartitionAppend;
-import io.ottla.cluster.append.PartitionAppend.Condition;
-import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
-import io.ottla.service.produce.TransactionEvents.TopicEvent;
-import io.ottla.state.producer.SequenceDedupToken;
-import io.ottla.state.producer.SequenceDedupToken.Mark;
-import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
-import io.ottla.state.producer.SequenceProgress;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.cluster.api.TopicDirectory.TopicRef;
+import io.ottla.cluster.append.Event;
+import io.ottla.cluster.append.PartitionAppend;
+import io.ottla.cluster.append.PartitionAppend.Condition;
+import io.ottla.platform.metrics.Histogram;
+import io.ottla.platform.metrics.TopicTraffic;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
+import io.ottla.service.produce.TransactionEvents.TopicEvent;
+import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.CommandResult.Appended;
 import io.ottla.state.partition.CommandResult.Known;
 import io.ottla.state.partition.CommandResult.Unknown;
-import io.ottla.platform.metrics.TopicTraffic;
+import io.ottla.state.producer.SequenceDedupToken;
+import io.ottla.state.producer.SequenceDedupToken.Mark;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
+import io.ottla.state.producer.SequenceProgress;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatch;
-import io.ottla.state.metadata.Topic;
-import io.ottla.platform.metrics.Histogram;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -81,7 +81,8 @@ public final class ProduceEvents {
   public ServiceResult<ProduceResult> produce(ProduceRequest request) {
     long deadlineNanos = System.nanoTime() + request.timeout().toNanos();
     return switch (directory.topic(request.cluster(), request.topic())) {
-      case ServiceResult.Refused<TopicRef>(ServiceError refusal) -> ServiceResult.refused(refusal.notAppended());
+      case ServiceResult.Refused<TopicRef>(ServiceError refusal) ->
+          ServiceResult.refused(refusal.notAppended());
       case ServiceResult.Ok<TopicRef>(TopicRef found) -> produce(found, request, deadlineNanos);
     };
   }
@@ -211,7 +212,8 @@ public final class ProduceEvents {
    */
   public ServiceResult<ProduceStream> open(StreamRequest request) {
     return switch (directory.topic(request.cluster(), request.topic())) {
-      case ServiceResult.Refused<TopicRef>(ServiceError refusal) -> ServiceResult.refused(refusal.notAppended());
+      case ServiceResult.Refused<TopicRef>(ServiceError refusal) ->
+          ServiceResult.refused(refusal.notAppended());
       case ServiceResult.Ok<TopicRef>(TopicRef found) -> {
         Optional<ServiceError> refusal =
             EventRules.refusal(found.topic())

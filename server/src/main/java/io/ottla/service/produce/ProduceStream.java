@@ -1,7 +1,7 @@
 package io.ottla.service.produce;
 
-import io.ottla.platform.result.ServiceError;
 import io.ottla.cluster.append.Event;
+import io.ottla.platform.result.ServiceError;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;

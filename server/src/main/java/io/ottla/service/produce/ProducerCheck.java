@@ -1,13 +1,13 @@
 package io.ottla.service.produce;
 
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.cluster.append.PartitionAppend;
-import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.append.PartitionAppend;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.producer.SequenceDedupToken;
 import java.util.List;
 import java.util.Optional;
 
@@ -63,7 +63,8 @@ final class ProducerCheck {
    * Returns a refusal if a producer is new to a partition and there is no memory to remember it.
    * None of the shares may be sent then.
    */
-  static Optional<ServiceError> noRoom(ServingCluster cluster, Topic topic, List<PartitionAppend> shares) {
+  static Optional<ServiceError> noRoom(
+      ServingCluster cluster, Topic topic, List<PartitionAppend> shares) {
     for (int k = 0; k < shares.size(); k++) {
       if (shares.get(k).claim().orElse(null) instanceof SequenceDedupToken claim
           && !hasRoom(cluster, topic, shares.get(k).partition(), claim)) {

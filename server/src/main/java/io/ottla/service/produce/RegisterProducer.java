@@ -1,10 +1,10 @@
 package io.ottla.service.produce;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.Names;
@@ -31,7 +31,8 @@ public final class RegisterProducer {
   public ServiceResult<Producer> register(Optional<String> cluster, String name) {
     return Names.isLabel(name)
         ? directory.cluster(cluster).then(found -> register(found, name))
-        : ServiceResult.refused(ServiceError.invalid("name", "name must have 1 to 249 printable characters"));
+        : ServiceResult.refused(
+            ServiceError.invalid("name", "name must have 1 to 249 printable characters"));
   }
 
   private static ServiceResult<Producer> register(ServingCluster cluster, String name) {

@@ -1,21 +1,21 @@
 package io.ottla.service.produce;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.cluster.append.Event;
-import io.ottla.cluster.append.PartitionAppend;
-import io.ottla.service.produce.ProduceEvents.ProduceCounts;
-import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.append.Event;
+import io.ottla.cluster.append.PartitionAppend;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.produce.ProduceEvents.ProduceCounts;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.DataCommand;
 import io.ottla.state.partition.DataEntryCodec;
 import io.ottla.state.partition.PartitionId;
+import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.transaction.TransactionOutbox.PromisedPart;
-import io.ottla.state.metadata.ClusterView;
-import io.ottla.state.metadata.Topic;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -78,7 +78,8 @@ public final class TransactionEvents {
     int delays = 0;
     for (PartitionId id : events.keySet()) {
       Topic topic = byId.get(id.topicId());
-      var payload = new PartitionAppend.Events(EventRules.compression(topic), events.get(id), nowMs);
+      var payload =
+          new PartitionAppend.Events(EventRules.compression(topic), events.get(id), nowMs);
       var append =
           new DataCommand.Append(
               id.topicId(),
@@ -150,7 +151,9 @@ public final class TransactionEvents {
     int groups = view.identity().orElseThrow().dataGroups();
     return ServiceResult.ok(
         byGroup.entrySet().stream()
-            .map(one -> new PromisedPart(one.getKey(), groups, DataEntryCodec.encode(one.getValue())))
+            .map(
+                one ->
+                    new PromisedPart(one.getKey(), groups, DataEntryCodec.encode(one.getValue())))
             .toList());
   }
 

@@ -1,16 +1,16 @@
 package io.ottla.service.queue;
 
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.cluster.api.QueueQuery;
+import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.fetch.reader.DecodedBatch;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.fetch.reader.RecentBatches;
 import io.ottla.service.fetch.reader.RecordCollector;
-import io.ottla.cluster.api.QueueQuery;
-import io.ottla.platform.metrics.TopicTraffic;
+import io.ottla.state.queue.DeliveryRange;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.Verdict;
-import io.ottla.state.queue.DeliveryRange;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.StoredRecord;
 import java.io.IOException;
@@ -34,7 +34,8 @@ public final class QueueReader {
    * Reads what a lease was given. What does not fit goes back uncounted. A damaged event becomes a
    * dead letter, since a replica that is away may still have it.
    */
-  ServiceResult<List<QueueEvent>> given(QueuePartition partition, List<DeliveryRange> runs, ReadLimits limits) {
+  ServiceResult<List<QueueEvent>> given(
+      QueuePartition partition, List<DeliveryRange> runs, ReadLimits limits) {
     RunReading reading = new RunReading(limits);
     runs.forEach(run -> reading.read(partition, run));
     if (!reading.unread.isEmpty()) {
@@ -97,7 +98,8 @@ public final class QueueReader {
     }
 
     /** Reads neighbouring events of one batch, or skips a missing one. Returns the next offset. */
-    private long readBatch(QueuePartition partition, DeliveryRange run, long first) throws IOException {
+    private long readBatch(QueuePartition partition, DeliveryRange run, long first)
+        throws IOException {
       DecodedBatch batch = batches.at(partition.reader(first), partition.id(), first);
       List<StoredRecord> records = batch == null ? List.of() : batch.records();
       long offset = first;
@@ -119,7 +121,9 @@ public final class QueueReader {
     }
 
     ServiceResult<List<QueueEvent>> answer() {
-      return events.isEmpty() && stop != null ? ServiceResult.refused(stop) : ServiceResult.ok(events);
+      return events.isEmpty() && stop != null
+          ? ServiceResult.refused(stop)
+          : ServiceResult.ok(events);
     }
   }
 }

@@ -1,16 +1,16 @@
 package io.ottla.service.queue;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.Done;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.cluster.api.LeaderRetry;
-import io.ottla.service.fetch.StartOffsets;
-import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.AuthorizationContext;
+import io.ottla.cluster.api.LeaderQuery;
+import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.coordinator.GroupCoordinators;
+import io.ottla.service.fetch.StartOffsets;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.StartFrom;
 import io.ottla.state.group.model.TopicPartition;
@@ -112,7 +112,8 @@ public final class Queues {
                 ErrorCode.NOT_READY, "the cluster cannot say yet which queues it has");
   }
 
-  private Optional<ServiceError> forbidden(ServingCluster cluster, String name, List<String> topics) {
+  private Optional<ServiceError> forbidden(
+      ServingCluster cluster, String name, List<String> topics) {
     AuthorizationContext permit = directory.permit();
     return permit
         .refusalOfGroup(cluster.name(), name)
@@ -130,7 +131,9 @@ public final class Queues {
   static <T> ServiceResult<T> notFound(String name) {
     return ServiceResult.refused(
         ErrorCode.QUEUE_NOT_FOUND,
-        "there is no queue " + ServiceError.repeated(name) + "; queues are created with POST /queue");
+        "there is no queue "
+            + ServiceError.repeated(name)
+            + "; queues are created with POST /queue");
   }
 
   /**
@@ -208,8 +211,10 @@ public final class Queues {
       List<String> topics,
       Function<Optional<Queue>, ServiceResult<Queue>> change) {
     Optional<Queue> before = cluster.view().queue(name);
-    Optional<ServiceError> refusal = before.isEmpty() ? refusalOfNew(cluster, name) : Optional.empty();
-    ServiceResult<Queue> wanted = refusal.isEmpty() ? change.apply(before) : ServiceResult.refused(refusal.get());
+    Optional<ServiceError> refusal =
+        before.isEmpty() ? refusalOfNew(cluster, name) : Optional.empty();
+    ServiceResult<Queue> wanted =
+        refusal.isEmpty() ? change.apply(before) : ServiceResult.refused(refusal.get());
     for (String topic : topics) {
       wanted = wanted.then(queue -> withTopic(cluster, queue, topic));
     }

@@ -1,17 +1,17 @@
 package io.ottla.service.queue;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.state.queue.QueueCommand.QueueRules;
-import io.ottla.state.queue.QueueState.QueueCounts;
-import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.metadata.Queue.QueueSource;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.state.queue.QueueState.QueueCounts;
+import io.ottla.state.queue.QueueTable.QueueKey;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,9 +1,9 @@
 package io.ottla.service.queue;
 
 import com.github.benmanes.caffeine.cache.Caffeine;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -1,12 +1,12 @@
 package io.ottla.service.queue;
 
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.cluster.api.QueueQuery;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.WaitingClient;
-import io.ottla.service.queue.WorkerWaitQueues.Reservation;
 import io.ottla.service.fetch.reader.ReadLimits;
-import io.ottla.cluster.api.QueueQuery;
+import io.ottla.service.queue.WorkerWaitQueues.Reservation;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.Work;
 import io.ottla.state.queue.QueueState.WorkResult;
@@ -126,9 +126,7 @@ public final class TakeEvents {
     }
 
     private boolean awaitsAcks(QueuePartition partition) {
-      return partition
-          .look(new QueueQuery.AwaitsAck(acksOf(partition).getFirst()))
-          .orElse(false);
+      return partition.look(new QueueQuery.AwaitsAck(acksOf(partition).getFirst())).orElse(false);
     }
 
     /** Chooses the partition of an earlier attempt, or one that has events, or that of the acks. */

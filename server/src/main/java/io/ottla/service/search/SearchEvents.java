@@ -1,17 +1,17 @@
 package io.ottla.service.search;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.service.coordinator.ConsumerLookup;
-import io.ottla.service.coordinator.DeletionChecks;
-import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.cluster.api.TopicDirectory.TopicRef;
-import io.ottla.state.partition.PartitionReader;
 import io.ottla.platform.metrics.TopicTraffic;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.coordinator.ConsumerLookup;
+import io.ottla.service.coordinator.CoordinatorErrors;
+import io.ottla.service.coordinator.DeletionChecks;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.PartitionReader;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -82,7 +82,8 @@ public final class SearchEvents {
             && isOfPartitions(cursor.get(), topic, request)
         ? Optional.empty()
         : Optional.of(
-            ServiceError.invalid("cursor", "the cursor is of a search with other filters: search anew"));
+            ServiceError.invalid(
+                "cursor", "the cursor is of a search with other filters: search anew"));
   }
 
   private static boolean isOfPartitions(SearchCursor cursor, Topic topic, SearchRequest request) {

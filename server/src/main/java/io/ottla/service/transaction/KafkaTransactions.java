@@ -1,22 +1,22 @@
 package io.ottla.service.transaction;
 
-import io.ottla.security.authorization.Permissions;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.Done;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.cluster.api.LeaderRetry;
-import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.state.metadata.Names;
 import io.ottla.state.partition.CommandResult.Ruled;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.transaction.OpenTransactions.OpenTransaction;
+import io.ottla.state.transaction.TransactionResult;
 import io.ottla.state.transaction.TransactionStep.Enter;
 import io.ottla.state.transaction.TransactionStep.Finish;
 import io.ottla.state.transaction.TransactionStep.ForceAbort;
 import io.ottla.state.transaction.TransactionStep.JoinGroups;
-import io.ottla.state.transaction.TransactionResult;
 import io.ottla.state.transaction.TransactionalId;
-import io.ottla.state.metadata.Names;
 import java.time.Duration;
 import java.util.Set;
 import java.util.TreeSet;
@@ -72,8 +72,7 @@ public record KafkaTransactions(Permissions caller, TransactionCoordinators home
 
   private static boolean isKept(TransactionCoordinator home, Ruled ruled) {
     boolean hasEnded =
-        ruled.verdict() == TransactionResult.DONE
-            || ruled.verdict() == TransactionResult.REPEATED;
+        ruled.verdict() == TransactionResult.DONE || ruled.verdict() == TransactionResult.REPEATED;
     return !hasEnded
         || home.keep(ruled.id().orElseThrow().groups(), System.nanoTime() + PATIENCE.toNanos());
   }

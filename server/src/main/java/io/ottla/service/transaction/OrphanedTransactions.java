@@ -1,13 +1,13 @@
 package io.ottla.service.transaction;
 
-import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.state.partition.CommandResult;
-import io.ottla.state.partition.StoreTransactions;
-import io.ottla.state.transaction.TransactionCommand.EndTransaction;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.state.partition.CommandResult;
+import io.ottla.state.partition.StoreTransactions;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
+import io.ottla.state.transaction.TransactionCommand.EndTransaction;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

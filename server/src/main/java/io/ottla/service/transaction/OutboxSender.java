@@ -2,14 +2,14 @@ package io.ottla.service.transaction;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.state.partition.DataCommand.OfTransaction;
+import io.ottla.platform.concurrent.Loop;
 import io.ottla.state.partition.CommandResult;
+import io.ottla.state.partition.DataCommand.OfTransaction;
+import io.ottla.state.transaction.TransactionCommand.KeepParts;
+import io.ottla.state.transaction.TransactionCommand.PartsKept;
 import io.ottla.state.transaction.TransactionOutbox;
 import io.ottla.state.transaction.TransactionOutbox.OwedPart;
 import io.ottla.state.transaction.TransactionOutbox.PartNumber;
-import io.ottla.state.transaction.TransactionCommand.KeepParts;
-import io.ottla.state.transaction.TransactionCommand.PartsKept;
-import io.ottla.platform.concurrent.Loop;
 import java.time.Duration;
 import java.util.List;
 import java.util.NavigableMap;
@@ -65,7 +65,8 @@ final class OutboxSender {
     synchronized (this) {
       upTo = wanted.lastKey();
     }
-    TransactionOutbox promises = home.ledHere().map(led -> led.transactions().promises()).orElse(null);
+    TransactionOutbox promises =
+        home.ledHere().map(led -> led.transactions().promises()).orElse(null);
     if (promises == null) {
       return answer(upTo, false);
     }

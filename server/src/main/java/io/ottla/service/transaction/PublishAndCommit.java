@@ -2,19 +2,21 @@ package io.ottla.service.transaction;
 
 import static io.ottla.state.transaction.TransactionResult.DONE;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.cluster.append.AccumulatorLimits;
-import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
-import io.ottla.service.coordinator.CoordinatorRuntime;
-import io.ottla.service.coordinator.CoordinatorRuntime.DecisionContext;
-import io.ottla.service.coordinator.CoordinatorRuntime.GrantedValue;
 import io.ottla.cluster.api.LeaderRetry;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.append.AccumulatorLimits;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.offset.CommitOffsets;
 import io.ottla.service.consumer.offset.CommitOffsets.PlannedCommit;
 import io.ottla.service.consumer.offset.CommitRequest;
 import io.ottla.service.consumer.offset.CommitResult;
+import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
+import io.ottla.service.coordinator.CoordinatorRuntime;
+import io.ottla.service.coordinator.CoordinatorRuntime.DecisionContext;
+import io.ottla.service.coordinator.CoordinatorRuntime.GrantedValue;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProducerSequence;
 import io.ottla.service.produce.TransactionEvents;
@@ -22,21 +24,19 @@ import io.ottla.service.produce.TransactionEvents.TopicEvent;
 import io.ottla.service.queue.Lease;
 import io.ottla.service.queue.QueuePartition;
 import io.ottla.service.queue.ServedQueue;
+import io.ottla.state.group.GroupReply;
+import io.ottla.state.group.decision.Decision;
+import io.ottla.state.partition.DataCommand.OfQueue;
+import io.ottla.state.partition.DataEntryCodec;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
-import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
-import io.ottla.state.partition.DataCommand.OfQueue;
-import io.ottla.state.partition.DataEntryCodec;
-import io.ottla.state.transaction.TransactionOutbox.PromisedPart;
-import io.ottla.state.transaction.TransactionCommand.Promise;
-import io.ottla.state.transaction.TransactionResult;
-import io.ottla.state.group.GroupReply;
-import io.ottla.state.group.decision.Decision;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.Verdict;
 import io.ottla.state.queue.QueueCommand.Work;
+import io.ottla.state.transaction.TransactionCommand.Promise;
+import io.ottla.state.transaction.TransactionOutbox.PromisedPart;
+import io.ottla.state.transaction.TransactionResult;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -405,15 +405,15 @@ public final class PublishAndCommit {
                   + " on");
       case LEASE_LOST ->
           ServiceResult.refused(
-              ErrorCode.LEASE_LOST,
-              "the lease no longer holds all its events: take the next ones");
+              ErrorCode.LEASE_LOST, "the lease no longer holds all its events: take the next ones");
       case SEQUENCE_REUSED ->
           ServiceResult.refused(
               ErrorCode.SEQUENCE_REUSED,
               "this producer has sent another transaction under this sequence");
       case SEQUENCE_TOO_OLD ->
           ServiceResult.refused(
-              ServiceError.of(ErrorCode.SEQUENCE_TOO_OLD, "what became of this sequence is forgotten")
+              ServiceError.of(
+                      ErrorCode.SEQUENCE_TOO_OLD, "what became of this sequence is forgotten")
                   .perhapsAppended());
       case NEEDS_ID, FENCED, UNKNOWN_ID, NOT_OPEN ->
           throw new IllegalStateException("not the verdict on a promise: " + ruled);

@@ -1,23 +1,23 @@
 package io.ottla.service.transaction;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.service.coordinator.CoordinatorErrors;
-import io.ottla.service.produce.AllocateProducerId;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.state.partition.DataCommand.OfTransaction;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.coordinator.CoordinatorErrors;
+import io.ottla.service.produce.AllocateProducerId;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.CommandResult.Ruled;
+import io.ottla.state.partition.DataCommand.OfTransaction;
 import io.ottla.state.partition.StoreTransactions;
-import io.ottla.state.transaction.TransactionOutbox;
 import io.ottla.state.transaction.TransactionCommand;
 import io.ottla.state.transaction.TransactionCommand.ForgetIdle;
 import io.ottla.state.transaction.TransactionCommand.TakeStep;
+import io.ottla.state.transaction.TransactionOutbox;
+import io.ottla.state.transaction.TransactionResult;
 import io.ottla.state.transaction.TransactionStep;
 import io.ottla.state.transaction.TransactionStep.ForceAbort;
-import io.ottla.state.transaction.TransactionResult;
 import io.ottla.state.transaction.TransactionalId;
 import java.time.Duration;
 import java.util.Collection;
@@ -78,13 +78,18 @@ final class TransactionCoordinator {
 
   /** Returns the leader's state, or a refusal that names the node which has it. */
   ServiceResult<StoreTransactions> state() {
-    return group.ledHere().map(led -> ServiceResult.ok(led.transactions())).orElseGet(this::noLeader);
+    return group
+        .ledHere()
+        .map(led -> ServiceResult.ok(led.transactions()))
+        .orElseGet(this::noLeader);
   }
 
   private <T> ServiceResult<T> noLeader() {
     return ServiceResult.refused(
         CoordinatorErrors.ofOtherNode(
-            CoordinatorErrors.noLeader("the transaction's data group"), group, OptionalLong.empty()));
+            CoordinatorErrors.noLeader("the transaction's data group"),
+            group,
+            OptionalLong.empty()));
   }
 
   Optional<TransactionalId> find(String name) {
@@ -95,8 +100,10 @@ final class TransactionCoordinator {
   ServiceResult<Ruled> decide(TransactionCommand change) {
     return switch (group.submit(change)) {
       case Ruled ruled -> ServiceResult.ok(ruled);
-      case CommandResult.NotAppended refused when refused.reason() == CommandResult.Reason.OVERLOADED ->
-          ServiceResult.refused(ServiceError.of(ErrorCode.OVERLOADED, refused.detail()).retrySoon());
+      case CommandResult.NotAppended refused
+          when refused.reason() == CommandResult.Reason.OVERLOADED ->
+          ServiceResult.refused(
+              ServiceError.of(ErrorCode.OVERLOADED, refused.detail()).retrySoon());
       case CommandResult.NotAppended _ -> noLeader();
       default ->
           ServiceResult.refused(
@@ -130,7 +137,8 @@ final class TransactionCoordinator {
    * Sends all that is owed now. Returns whether these groups have applied theirs by the deadline.
    */
   boolean keep(Collection<Integer> groups, long deadlineNanos) {
-    TransactionOutbox promises = group.ledHere().map(led -> led.transactions().promises()).orElse(null);
+    TransactionOutbox promises =
+        group.ledHere().map(led -> led.transactions().promises()).orElse(null);
     if (promises == null) {
       return false;
     }

@@ -1,14 +1,14 @@
 package io.ottla.service.transaction;
 
-import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.service.produce.AllocateProducerId;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
-import io.ottla.state.partition.LeaderReplica;
-import io.ottla.state.partition.StoreTransactions;
 import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
+import io.ottla.service.coordinator.GroupCoordinators;
+import io.ottla.service.produce.AllocateProducerId;
+import io.ottla.state.partition.LeaderReplica;
+import io.ottla.state.partition.StoreTransactions;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Map;

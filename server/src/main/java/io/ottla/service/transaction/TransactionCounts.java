@@ -1,11 +1,11 @@
 package io.ottla.service.transaction;
 
+import io.ottla.platform.metrics.Histogram;
 import io.ottla.state.transaction.TransactionStep;
 import io.ottla.state.transaction.TransactionStep.Enter;
 import io.ottla.state.transaction.TransactionStep.Finish;
 import io.ottla.state.transaction.TransactionStep.ForceAbort;
 import io.ottla.state.transaction.TransactionStep.JoinGroups;
-import io.ottla.platform.metrics.Histogram;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.service.queue.QueueEvent;
-import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.metadata.Webhook;
+import io.ottla.state.queue.QueueTable.QueueKey;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.ByteBuffer;

@@ -1,8 +1,9 @@
 package io.ottla.service.webhook;
 
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.memory.MemoryReservation;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.WaitingClient;
+import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.queue.Lease;
 import io.ottla.service.queue.QueueEvent;
 import io.ottla.service.queue.QueuePartition;
@@ -10,13 +11,12 @@ import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.queue.TakeEvents.LeaseScope;
 import io.ottla.service.queue.TakeEvents.TakeRequest;
 import io.ottla.service.queue.TakeEvents.TakeResult;
-import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.webhook.WebhookClient.TargetAnswer;
-import io.ottla.state.queue.QueueCommand.Ack;
-import io.ottla.state.queue.QueueCommand.Verdict;
-import io.ottla.state.queue.DeliveryRange;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSettings;
+import io.ottla.state.queue.DeliveryRange;
+import io.ottla.state.queue.QueueCommand.Ack;
+import io.ottla.state.queue.QueueCommand.Verdict;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -125,7 +125,8 @@ final class WebhookSender {
     notifyAll();
   }
 
-  private void deliver(QueuePartition partition, DeliveryRange run, long offset, WebhookMessage message) {
+  private void deliver(
+      QueuePartition partition, DeliveryRange run, long offset, WebhookMessage message) {
     TargetAnswer answer =
         shared.connection.post(partition.queue().webhook().orElseThrow(), message);
     Verdict verdict = answer.status() / 100 == 2 ? Verdict.ACCEPT : Verdict.RELEASE;

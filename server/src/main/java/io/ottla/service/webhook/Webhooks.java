@@ -2,18 +2,18 @@ package io.ottla.service.webhook;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.memory.MemoryPool;
-import io.ottla.service.queue.Queues;
-import io.ottla.service.queue.ServedQueue;
-import io.ottla.service.queue.TakeEvents;
 import io.ottla.cluster.api.PeerQueries.NodeQuestion;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
-import io.ottla.service.webhook.WebhookClient.TargetAnswer;
 import io.ottla.platform.concurrent.Loop;
 import io.ottla.platform.concurrent.RecurringTask;
+import io.ottla.platform.memory.MemoryPool;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.queue.Queues;
+import io.ottla.service.queue.ServedQueue;
+import io.ottla.service.queue.TakeEvents;
+import io.ottla.service.webhook.WebhookClient.TargetAnswer;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.metadata.Webhook;
 import java.io.IOException;
@@ -116,7 +116,8 @@ public final class Webhooks implements AutoCloseable {
       connection.rules().check(url);
       return ServiceResult.ok(url);
     } catch (IOException e) {
-      return ServiceResult.refused(ServiceError.invalid("url", "url cannot be used: " + e.getMessage()));
+      return ServiceResult.refused(
+          ServiceError.invalid("url", "url cannot be used: " + e.getMessage()));
     }
   }
 

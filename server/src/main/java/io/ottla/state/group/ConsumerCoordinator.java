@@ -240,7 +240,8 @@ public final class ConsumerCoordinator {
       end(request.group(), member.id());
       balanced.balance(draft, topics);
     }
-    return decide(draft, new Ready<>(new ConsumerHeartbeatResult(request.epoch(), Optional.empty())));
+    return decide(
+        draft, new Ready<>(new ConsumerHeartbeatResult(request.epoch(), Optional.empty())));
   }
 
   /** Commits a member's offsets in partitions that it owns. */

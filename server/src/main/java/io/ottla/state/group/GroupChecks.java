@@ -74,8 +74,6 @@ final class GroupChecks {
   }
 
   static Optional<GroupError> active(Group group) {
-    return group.hasActiveMembers()
-        ? Optional.of(new GroupError.GroupActive())
-        : Optional.empty();
+    return group.hasActiveMembers() ? Optional.of(new GroupError.GroupActive()) : Optional.empty();
   }
 }

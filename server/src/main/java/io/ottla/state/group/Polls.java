@@ -209,9 +209,7 @@ final class Polls {
       return PollStatus.GONE;
     }
     if (session.isPresent() && !session.get().isNewest(plan.pollId())) {
-      return session.get().isNewestBegun(plan.pollId())
-          ? PollStatus.MOVED
-          : PollStatus.SUPERSEDED;
+      return session.get().isNewestBegun(plan.pollId()) ? PollStatus.MOVED : PollStatus.SUPERSEDED;
     }
     boolean isSame =
         session.isPresent()

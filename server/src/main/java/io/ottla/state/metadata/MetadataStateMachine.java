@@ -1,5 +1,7 @@
 package io.ottla.state.metadata;
 
+import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.ReplicatedState;
 import io.ottla.state.metadata.MetadataCommand.AbandonRestore;
 import io.ottla.state.metadata.MetadataCommand.AllocateProducerIds;
 import io.ottla.state.metadata.MetadataCommand.AlterTopic;
@@ -13,8 +15,6 @@ import io.ottla.state.metadata.MetadataCommand.InitializeCluster;
 import io.ottla.state.metadata.MetadataCommand.RegisterConsumer;
 import io.ottla.state.metadata.MetadataCommand.RegisterProducer;
 import io.ottla.state.metadata.MetadataCommand.SkipIds;
-import io.ottla.replication.api.Entry;
-import io.ottla.replication.api.ReplicatedState;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

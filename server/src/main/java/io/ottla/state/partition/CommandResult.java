@@ -2,9 +2,9 @@ package io.ottla.state.partition;
 
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.SequenceProgress;
+import io.ottla.state.queue.QueueState.WorkResult;
 import io.ottla.state.transaction.TransactionResult;
 import io.ottla.state.transaction.TransactionalId;
-import io.ottla.state.queue.QueueState.WorkResult;
 import io.ottla.storage.record.RecordBatch;
 import java.util.Map;
 import java.util.Optional;
@@ -20,7 +20,8 @@ public sealed interface CommandResult {
   CommandResult DONE = new Done();
   CommandResult NO_SUCH_PARTITION =
       new NotAppended(Reason.NO_SUCH_PARTITION, "the partition does not exist");
-  CommandResult INVALID_BATCH = new NotAppended(Reason.INVALID_BATCH, "the batch is not well-formed");
+  CommandResult INVALID_BATCH =
+      new NotAppended(Reason.INVALID_BATCH, "the batch is not well-formed");
   CommandResult SEQUENCE_TOO_OLD =
       new NotAppended(Reason.SEQUENCE_TOO_OLD, "what became of this sequence is forgotten");
   CommandResult PRODUCER_EXPIRED =

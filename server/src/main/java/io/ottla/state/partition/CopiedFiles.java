@@ -1,12 +1,12 @@
 package io.ottla.state.partition;
 
-import io.ottla.state.partition.PartitionDirectories.Owned;
 import io.ottla.platform.disk.Disk;
+import io.ottla.replication.api.FileCheck;
+import io.ottla.replication.api.ReplicatedState.PinnedFile;
+import io.ottla.state.partition.PartitionDirectories.Owned;
 import io.ottla.storage.log.BatchCopies;
 import io.ottla.storage.log.CopiedSegment;
 import io.ottla.storage.log.LogRepair.Scrubbed;
-import io.ottla.replication.api.FileCheck;
-import io.ottla.replication.api.ReplicatedState.PinnedFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

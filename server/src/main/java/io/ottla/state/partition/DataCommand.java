@@ -2,11 +2,11 @@ package io.ottla.state.partition;
 
 import io.ottla.state.producer.DedupToken;
 import io.ottla.state.producer.IdWindow;
-import io.ottla.state.transaction.TransactionCommand;
-import io.ottla.state.transaction.TransactionCodec;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueTable.Delay;
 import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.transaction.TransactionCodec;
+import io.ottla.state.transaction.TransactionCommand;
 import io.ottla.storage.log.Compaction;
 import java.nio.ByteBuffer;
 import java.util.List;

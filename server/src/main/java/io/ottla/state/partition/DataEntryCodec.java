@@ -1,12 +1,5 @@
 package io.ottla.state.partition;
 
-import io.ottla.state.producer.DedupToken;
-import io.ottla.state.producer.CorruptEntryException;
-import io.ottla.state.producer.IdDedupToken;
-import io.ottla.state.producer.IdWindow;
-import io.ottla.state.producer.SequenceDedupToken;
-import io.ottla.state.producer.SequenceDedupToken.Mark;
-import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.partition.DataCommand.AlterPartition;
 import io.ottla.state.partition.DataCommand.Append;
 import io.ottla.state.partition.DataCommand.AppendAt;
@@ -24,6 +17,13 @@ import io.ottla.state.partition.DataCommand.RestorePartition;
 import io.ottla.state.partition.DataCommand.ShortenProducers;
 import io.ottla.state.partition.DataCommand.SplitGroup;
 import io.ottla.state.partition.DataCommand.TrimFront;
+import io.ottla.state.producer.CorruptEntryException;
+import io.ottla.state.producer.DedupToken;
+import io.ottla.state.producer.IdDedupToken;
+import io.ottla.state.producer.IdWindow;
+import io.ottla.state.producer.SequenceDedupToken;
+import io.ottla.state.producer.SequenceDedupToken.Mark;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.queue.QueueTable.Delay;
 import io.ottla.storage.log.Compaction;
 import io.ottla.storage.log.KeptOffsets;

@@ -1,14 +1,14 @@
 package io.ottla.state.partition;
 
-import io.ottla.state.producer.IdWindow;
-import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
+import io.ottla.state.group.model.GroupTable;
 import io.ottla.state.partition.DataCommand.ForgetKafkaProducers;
 import io.ottla.state.partition.DataCommand.ShortenProducers;
+import io.ottla.state.producer.IdWindow;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueState;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.state.queue.QueueTable.QueueKey;
-import io.ottla.state.group.model.GroupTable;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;

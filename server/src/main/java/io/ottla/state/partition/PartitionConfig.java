@@ -1,7 +1,7 @@
 package io.ottla.state.partition;
 
-import io.ottla.storage.log.LogConfig;
 import io.ottla.state.metadata.TopicConfig;
+import io.ottla.storage.log.LogConfig;
 import java.time.Duration;
 
 /**

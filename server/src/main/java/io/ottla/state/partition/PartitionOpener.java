@@ -1,14 +1,14 @@
 package io.ottla.state.partition;
 
-import io.ottla.state.producer.KafkaProducerStates;
-import io.ottla.state.producer.ProducerMemory;
+import io.ottla.platform.disk.Disk;
+import io.ottla.replication.api.ReplicatedState.LostReplicaException;
 import io.ottla.state.partition.DataCommand.CreatePartition;
 import io.ottla.state.partition.PartitionDirectories.Owned;
-import io.ottla.platform.disk.Disk;
+import io.ottla.state.producer.KafkaProducerStates;
+import io.ottla.state.producer.ProducerMemory;
 import io.ottla.storage.log.LogCheckpoint;
 import io.ottla.storage.log.PartitionLog;
 import io.ottla.storage.segment.OpenFiles;
-import io.ottla.replication.api.ReplicatedState.LostReplicaException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.ottla.state.partition;
 
 import io.ottla.state.producer.CorruptEntryException;
+import io.ottla.state.producer.ProducerMemory;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
-import io.ottla.state.producer.ProducerMemory;
 import io.ottla.state.producer.SequenceProgress;
 import io.ottla.state.producer.SequenceWindow;
 import io.ottla.state.transaction.TransactionResult;

@@ -14,7 +14,8 @@ import org.slf4j.LoggerFactory;
  * Finds batches of one partition on other replicas. Thread-safe. A replica returns only batches
  * that it has verified itself, and the caller verifies them again.
  */
-record ReplicaCopies(DataGroupStateMachine asking, OtherReplicas others, UUID topicId, int partition)
+record ReplicaCopies(
+    DataGroupStateMachine asking, OtherReplicas others, UUID topicId, int partition)
     implements BatchCopies {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaCopies.class);
 

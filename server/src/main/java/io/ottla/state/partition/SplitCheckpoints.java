@@ -1,10 +1,10 @@
 package io.ottla.state.partition;
 
 import io.ottla.platform.disk.Disk;
-import io.ottla.storage.segment.LogFile;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicatedState.PinnedFile;
+import io.ottla.storage.segment.LogFile;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -119,7 +119,8 @@ public record SplitCheckpoints(int size, long term, long index, SortedMap<Intege
   }
 
   static SplitCheckpoints readFrom(DataInputStream in) throws IOException {
-    SplitCheckpoints seeds = new SplitCheckpoints(in.readInt(), in.readLong(), in.readLong(), new TreeMap<>());
+    SplitCheckpoints seeds =
+        new SplitCheckpoints(in.readInt(), in.readLong(), in.readLong(), new TreeMap<>());
     for (int left = in.readInt(); left > 0; left--) {
       seeds.states.put(in.readInt(), in.readNBytes(in.readInt()));
     }

@@ -1,14 +1,14 @@
 package io.ottla.state.partition;
 
+import io.ottla.platform.disk.Disk;
+import io.ottla.platform.disk.DiskFile;
+import io.ottla.replication.api.ReplicatedState;
+import io.ottla.state.group.model.GroupTable;
 import io.ottla.state.producer.ForgottenProducers;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.KafkaProducerStates;
-import io.ottla.platform.disk.Disk;
-import io.ottla.platform.disk.DiskFile;
-import io.ottla.state.group.model.GroupTable;
 import io.ottla.storage.log.LogCapture;
 import io.ottla.storage.segment.LogFile;
-import io.ottla.replication.api.ReplicatedState;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -47,7 +47,10 @@ final class StoreCapture implements ReplicatedState.Capture {
   /** The consumer groups, the queues, the seeds and the transactions at that index. */
   @SuppressWarnings("ArrayRecordComponent") // handed on, never compared
   record CapturedTables(
-      GroupTable.Snapshot groups, byte[] queues, SplitCheckpoints seeds, Supplier<byte[]> transactions) {}
+      GroupTable.Snapshot groups,
+      byte[] queues,
+      SplitCheckpoints seeds,
+      Supplier<byte[]> transactions) {}
 
   /**
    * Creates a capture.

@@ -307,8 +307,8 @@ record StoreCheckpoint(
     return producers;
   }
 
-  private static Map<PartitionId, KafkaProducerStates.Snapshot> readKafkaProducers(DataInputStream in)
-      throws IOException {
+  private static Map<PartitionId, KafkaProducerStates.Snapshot> readKafkaProducers(
+      DataInputStream in) throws IOException {
     Map<PartitionId, KafkaProducerStates.Snapshot> producers = new HashMap<>();
     int count = in.readInt();
     for (int i = 0; i < count; i++) {

@@ -1,16 +1,16 @@
 package io.ottla.state.partition;
 
+import io.ottla.state.partition.DataCommand.ExpireProducers;
+import io.ottla.state.partition.DataCommand.ForgetKafkaProducers;
+import io.ottla.state.partition.DataCommand.ShortenProducers;
 import io.ottla.state.producer.BatchSequence;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.state.producer.ForgottenProducers;
 import io.ottla.state.producer.IdDedupToken;
-import io.ottla.state.producer.SequenceDedupToken;
-import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.producer.ProducerMemory;
 import io.ottla.state.producer.SequenceCheckResult;
-import io.ottla.state.partition.DataCommand.ExpireProducers;
-import io.ottla.state.partition.DataCommand.ForgetKafkaProducers;
-import io.ottla.state.partition.DataCommand.ShortenProducers;
+import io.ottla.state.producer.SequenceDedupToken;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.transaction.TransactionResult;
 import io.ottla.storage.record.RecordBatch;
 import java.io.ByteArrayInputStream;
@@ -77,7 +77,8 @@ final class StoreProducers {
       PartitionReplica replica, Optional<DedupToken> claim, RecordBatch batch, long nowMs) {
     return switch (claim.orElse(null)) {
       case null -> null;
-      case IdDedupToken ids -> ids.events().size() == batch.recordCount() ? null : CommandResult.INVALID_BATCH;
+      case IdDedupToken ids ->
+          ids.events().size() == batch.recordCount() ? null : CommandResult.INVALID_BATCH;
       case SequenceDedupToken ofRequest ->
           forgotten.http().contains(ofRequest.producer().producerId())
               ? CommandResult.PRODUCER_EXPIRED

@@ -3,20 +3,20 @@ package io.ottla.state.partition;
 import static io.ottla.state.transaction.TransactionResult.BUSY;
 import static io.ottla.state.transaction.TransactionResult.DONE;
 
-import io.ottla.state.producer.SequenceDedupToken;
-import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
-import io.ottla.state.producer.ProducerMemory;
+import io.ottla.replication.api.Entry;
 import io.ottla.state.partition.DataCommand.OfQueue;
 import io.ottla.state.partition.DataCommand.OfTransaction;
+import io.ottla.state.producer.ProducerMemory;
+import io.ottla.state.producer.SequenceDedupToken;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
+import io.ottla.state.queue.QueueCommand;
+import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.transaction.OpenTransactions;
 import io.ottla.state.transaction.OpenTransactions.FirstWrite;
 import io.ottla.state.transaction.OpenTransactions.HeldOffsets;
 import io.ottla.state.transaction.OpenTransactions.OpenTransaction;
 import io.ottla.state.transaction.OpenTransactions.SavedOpen;
-import io.ottla.state.transaction.TransactionOutbox;
-import io.ottla.state.transaction.TransactionOutbox.OwedPart;
-import io.ottla.state.transaction.TransactionOutbox.PromisedPart;
-import io.ottla.state.transaction.TransactionOutbox.SavedPromises;
+import io.ottla.state.transaction.TransactionCodec;
 import io.ottla.state.transaction.TransactionCommand;
 import io.ottla.state.transaction.TransactionCommand.EndTransaction;
 import io.ottla.state.transaction.TransactionCommand.ForgetIdle;
@@ -26,15 +26,15 @@ import io.ottla.state.transaction.TransactionCommand.PartsKept;
 import io.ottla.state.transaction.TransactionCommand.PauseCommits;
 import io.ottla.state.transaction.TransactionCommand.Promise;
 import io.ottla.state.transaction.TransactionCommand.TakeStep;
-import io.ottla.state.transaction.TransactionCodec;
+import io.ottla.state.transaction.TransactionOutbox;
+import io.ottla.state.transaction.TransactionOutbox.OwedPart;
+import io.ottla.state.transaction.TransactionOutbox.PromisedPart;
+import io.ottla.state.transaction.TransactionOutbox.SavedPromises;
+import io.ottla.state.transaction.TransactionResult;
 import io.ottla.state.transaction.TransactionStep.Finish;
 import io.ottla.state.transaction.TransactionTable;
-import io.ottla.state.transaction.TransactionResult;
 import io.ottla.state.transaction.TransactionalId;
-import io.ottla.state.queue.QueueCommand;
-import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.storage.record.RecordBatch;
-import io.ottla.replication.api.Entry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -56,7 +56,8 @@ public final class StoreTransactions {
   private static final int ABORTED_RANGE_BYTES = 80;
   private static final CommandResult NOT_YET =
       new CommandResult.NotAppended(
-          CommandResult.Reason.OVERLOADED, "the producer's last transaction has not ended here yet");
+          CommandResult.Reason.OVERLOADED,
+          "the producer's last transaction has not ended here yet");
 
   private final int group;
   private final DataGroupStateMachine store;
@@ -219,7 +220,8 @@ public final class StoreTransactions {
     children.forEach(
         (child, size) -> {
           if (size > groups && !commands.isEmpty()) {
-            promises.owe(new PromisedPart(child, size, DataEntryCodec.encode(commands)), entry, true);
+            promises.owe(
+                new PromisedPart(child, size, DataEntryCodec.encode(commands)), entry, true);
           }
         });
   }

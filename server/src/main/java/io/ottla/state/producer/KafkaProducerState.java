@@ -25,8 +25,8 @@ import java.io.IOException;
  * the next one would be taken as the beginning.
  *
  * <p>There is one exception: a producer that goes on from a deleted topic begins with its oldest
- * batch ({@link DedupToken.OfBatch}). All of the above then holds from that batch on, and nothing in
- * front of it is called appended.
+ * batch ({@link DedupToken.OfBatch}). All of the above then holds from that batch on, and nothing
+ * in front of it is called appended.
  *
  * <h2>What is remembered</h2>
  *

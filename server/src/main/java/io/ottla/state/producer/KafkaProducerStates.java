@@ -70,7 +70,8 @@ public final class KafkaProducerStates {
    * @param isOldest see {@link DedupToken.OfBatch}
    * @param forgotten the producers that the group's partitions have forgotten
    */
-  public SequenceCheckResult judge(BatchSequence batch, boolean isOldest, ExpiredProducers forgotten) {
+  public SequenceCheckResult judge(
+      BatchSequence batch, boolean isOldest, ExpiredProducers forgotten) {
     KafkaProducerState producer = producers.get(batch.producerId());
     if (producer != null) {
       return producer.judge(batch);
@@ -83,7 +84,8 @@ public final class KafkaProducerStates {
   }
 
   /**
-   * Records that a batch was appended, for which {@link #judge} said {@link SequenceCheckResult.Next}.
+   * Records that a batch was appended, for which {@link #judge} said {@link
+   * SequenceCheckResult.Next}.
    *
    * @param nowMs the time of the batch's entry
    */

@@ -197,7 +197,8 @@ public final class QueueState {
     }
 
     private void rest(DeliveryRange run, int deliveries, long dueMs) {
-      (deliveries == 0 ? unseen : waiting).add(DeliveryRange.idle(run.first(), run.end(), deliveries, dueMs));
+      (deliveries == 0 ? unseen : waiting)
+          .add(DeliveryRange.idle(run.first(), run.end(), deliveries, dueMs));
     }
 
     private DeliveryRange lease(DeliveryRange run, int deliveries, long lease, boolean isLast) {
@@ -227,7 +228,8 @@ public final class QueueState {
 
     private void bury(DeliveryRange run, String reason) {
       if (dead.events() + run.count() <= rules.room()) {
-        dead.add(new DeliveryRange(run.first(), run.end(), run.deliveries(), NEVER, 0, false, reason));
+        dead.add(
+            new DeliveryRange(run.first(), run.end(), run.deliveries(), NEVER, 0, false, reason));
       } else {
         rest(run, run.deliveries(), nowMs + LONGEST_BACK_OFF_MS);
       }
@@ -286,7 +288,11 @@ public final class QueueState {
     }
 
     private @Nullable DeliveryRange lowest(@Nullable DeliveryRange ofUnseen) {
-      return least(Comparator.comparingLong(DeliveryRange::first), leased.from(0), waiting.from(0), ofUnseen);
+      return least(
+          Comparator.comparingLong(DeliveryRange::first),
+          leased.from(0),
+          waiting.from(0),
+          ofUnseen);
     }
 
     /**
@@ -393,7 +399,8 @@ public final class QueueState {
     }
   }
 
-  private static @Nullable DeliveryRange least(Comparator<DeliveryRange> order, @Nullable DeliveryRange... runs) {
+  private static @Nullable DeliveryRange least(
+      Comparator<DeliveryRange> order, @Nullable DeliveryRange... runs) {
     DeliveryRange least = null;
     for (DeliveryRange run : runs) {
       least = run != null && (least == null || order.compare(run, least) < 0) ? run : least;

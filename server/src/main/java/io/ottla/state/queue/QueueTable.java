@@ -67,7 +67,9 @@ public final class QueueTable {
   public synchronized void advanceTo(long entryMs) {
     nowMs = entryMs;
     for (DeliveryRangeSet runs : delays.values()) {
-      for (DeliveryRange run = runs.firstDue(); run != null && run.dueMs() <= nowMs; run = runs.firstDue()) {
+      for (DeliveryRange run = runs.firstDue();
+          run != null && run.dueMs() <= nowMs;
+          run = runs.firstDue()) {
         runs.remove(run);
       }
     }
@@ -115,7 +117,8 @@ public final class QueueTable {
 
   /** Delays records of the batch that was just appended, for all present and future queues. */
   public synchronized void delay(UUID topicId, int partition, long baseOffset, Delay delay) {
-    DeliveryRangeSet runs = delays.computeIfAbsent(new QueueKey(topicId, partition, 0), _ -> new DeliveryRangeSet());
+    DeliveryRangeSet runs =
+        delays.computeIfAbsent(new QueueKey(topicId, partition, 0), _ -> new DeliveryRangeSet());
     long stepMs = Math.max(1, delay.delayMs() / DELAY_PRECISION);
     long dueMs = Math.ceilDiv(nowMs + delay.delayMs(), stepMs) * stepMs;
     long first = baseOffset + delay.first();
@@ -174,7 +177,9 @@ public final class QueueTable {
   /** Returns about the heap memory of all runs. */
   public synchronized long heapBytes() {
     return stateBytes
-        + (delays.isEmpty() ? 0 : delays.values().stream().mapToLong(DeliveryRangeSet::heapBytes).sum());
+        + (delays.isEmpty()
+            ? 0
+            : delays.values().stream().mapToLong(DeliveryRangeSet::heapBytes).sum());
   }
 
   private long heapBytes(QueueKey key) {

@@ -1,7 +1,7 @@
 package io.ottla.state.transaction;
 
-import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;

@@ -2,8 +2,8 @@ package io.ottla.storage.log;
 
 import io.ottla.platform.disk.Disk;
 import io.ottla.storage.log.LogRepair.Scrubbed;
-import io.ottla.storage.segment.BatchVerifier;
 import io.ottla.storage.segment.BatchPosition;
+import io.ottla.storage.segment.BatchVerifier;
 import io.ottla.storage.segment.LeaderEpochCache;
 import io.ottla.storage.segment.OpenFiles;
 import io.ottla.storage.segment.Segment;

@@ -2,14 +2,14 @@ package io.ottla.storage.log;
 
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
-import io.ottla.storage.segment.BatchVerifier;
 import io.ottla.storage.segment.BatchPosition;
-import io.ottla.storage.segment.SegmentVerifier;
+import io.ottla.storage.segment.BatchVerifier;
 import io.ottla.storage.segment.DamagedRange;
 import io.ottla.storage.segment.Segment;
 import io.ottla.storage.segment.SegmentCheck;
 import io.ottla.storage.segment.SegmentDigest;
 import io.ottla.storage.segment.SegmentSummary;
+import io.ottla.storage.segment.SegmentVerifier;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
@@ -217,7 +217,8 @@ public final class LogRepair {
     SegmentCheck check = new SegmentCheck(segment, judge);
     return segment.using(
         file -> {
-          SegmentVerifier survey = check.survey(file, start.place().positionBytes(), start.offset());
+          SegmentVerifier survey =
+              check.survey(file, start.place().positionBytes(), start.offset());
           long repairedAt = -1;
           while (survey.next()) {
             tally.bytes += survey.nextPositionBytes() - survey.positionBytes();

@@ -19,7 +19,8 @@ public sealed interface BatchValidationResult {
    *     the first thousand without a key. Empty if the fault is not one of a record
    * @param detail what is wrong, for people
    */
-  record Refused(Fault fault, List<Integer> recordIndexes, String detail) implements BatchValidationResult {}
+  record Refused(Fault fault, List<Integer> recordIndexes, String detail)
+      implements BatchValidationResult {}
 
   /** The kinds of faults. Clients react to each in another way. */
   enum Fault {

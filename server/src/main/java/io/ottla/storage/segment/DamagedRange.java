@@ -14,7 +14,12 @@ import java.nio.file.Path;
  * @param fact the reason, for the log
  */
 public record DamagedRange(
-    Path file, BatchPosition place, long lengthBytes, long startOffset, long nextOffset, String fact) {
+    Path file,
+    BatchPosition place,
+    long lengthBytes,
+    long startOffset,
+    long nextOffset,
+    String fact) {
 
   CorruptBatchException toException() {
     return new CorruptBatchException(fact).at(file, place.positionBytes());

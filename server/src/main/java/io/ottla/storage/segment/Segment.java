@@ -374,7 +374,8 @@ public final class Segment {
    * batches only.
    */
   private SegmentIndexes scan(SegmentEnd of, boolean closed) throws IOException {
-    SegmentVerifier.SurveyBounds within = new SegmentVerifier.SurveyBounds(of.summary, of.nextOffset);
+    SegmentVerifier.SurveyBounds within =
+        new SegmentVerifier.SurveyBounds(of.summary, of.nextOffset);
     SegmentIndexes made =
         using(
             open -> {

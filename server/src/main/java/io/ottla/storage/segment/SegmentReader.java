@@ -22,7 +22,8 @@ import java.util.OptionalLong;
  * @param sizeBytes the size of the part that may be read
  * @param judge the log's judge
  */
-record SegmentReader(DiskFile file, Path path, long baseOffset, long sizeBytes, BatchVerifier judge) {
+record SegmentReader(
+    DiskFile file, Path path, long baseOffset, long sizeBytes, BatchVerifier judge) {
   /**
    * The number of bytes read beyond the requested size, so that a batch a little further on is
    * included.

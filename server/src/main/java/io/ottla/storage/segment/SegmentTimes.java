@@ -49,6 +49,7 @@ public record SegmentTimes(Segment segment) {
   }
 
   private <T> T find(FileLookup<T> look, SegmentIndexes indexes) throws IOException {
-    return segment.using(open -> look.by(segment.reader(open, BatchVerifier.OF_ANY_EPOCH), indexes));
+    return segment.using(
+        open -> look.by(segment.reader(open, BatchVerifier.OF_ANY_EPOCH), indexes));
   }
 }

@@ -2,17 +2,17 @@ package io.ottla.cluster.append;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.state.producer.DedupToken;
-import io.ottla.state.partition.DataCommand;
-import io.ottla.state.partition.KafkaBatches;
+import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.CommandResult.Appended;
 import io.ottla.state.partition.CommandResult.NotAppended;
 import io.ottla.state.partition.CommandResult.Reason;
 import io.ottla.state.partition.CommandResult.Unknown;
+import io.ottla.state.partition.DataCommand;
+import io.ottla.state.partition.KafkaBatches;
 import io.ottla.state.partition.PartitionId;
+import io.ottla.state.producer.DedupToken;
 import io.ottla.storage.record.Compression;
-import io.ottla.replication.api.ReplicationGroup.Leadership;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -169,7 +169,8 @@ class AccumulatorTest {
             batches.stream()
                 .map(
                     batch ->
-                        new DataCommand.Append(TOPIC, 0, batch, Optional.of(new DedupToken.OfBatch())))
+                        new DataCommand.Append(
+                            TOPIC, 0, batch, Optional.of(new DedupToken.OfBatch())))
                 .toList());
     next.succeed();
     assertThat(pending.getLast().await()).isEqualTo(new Appended(3));
@@ -305,7 +306,8 @@ class AccumulatorTest {
   @Test
   void aShareIsRefusedUnderAnotherTermThanItRequires() {
     group.lead(new Leadership(2, 5));
-    PendingAppend old = accumulator.append(share(0, new PartitionAppend.Condition.Term(4), SOON, "old"));
+    PendingAppend old =
+        accumulator.append(share(0, new PartitionAppend.Condition.Term(4), SOON, "old"));
     PendingAppend current =
         accumulator.append(share(0, new PartitionAppend.Condition.Term(5), SOON, "current"));
     group.next().succeed();

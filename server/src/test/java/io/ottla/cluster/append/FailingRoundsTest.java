@@ -3,15 +3,15 @@ package io.ottla.cluster.append;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.state.partition.DataCommand;
+import io.ottla.replication.api.ReplicationGroup;
+import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.CommandResult.Appended;
 import io.ottla.state.partition.CommandResult.NotAppended;
 import io.ottla.state.partition.CommandResult.Reason;
 import io.ottla.state.partition.CommandResult.Unknown;
+import io.ottla.state.partition.DataCommand;
 import io.ottla.storage.record.Compression;
-import io.ottla.replication.api.ReplicationGroup;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.AbstractList;
@@ -131,7 +131,8 @@ class FailingRoundsTest {
   void anErrorAnswersControlCommandsToo() {
     throwing.set(true);
 
-    CommandResult outcome = accumulator.submitAndAwait(List.of(new DataCommand.TrimFront(TOPIC, 0, 1)));
+    CommandResult outcome =
+        accumulator.submitAndAwait(List.of(new DataCommand.TrimFront(TOPIC, 0, 1)));
 
     assertThat(outcome).isInstanceOf(CommandResult.Unknown.class);
     scripted.next();

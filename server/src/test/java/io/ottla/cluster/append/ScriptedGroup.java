@@ -1,16 +1,16 @@
 package io.ottla.cluster.append;
 
+import io.ottla.replication.api.ReplicationGroup;
+import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.state.partition.CommandResult;
+import io.ottla.state.partition.DataCommand;
+import io.ottla.state.partition.DataEntryCodec;
+import io.ottla.state.partition.PartitionId;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceProgress;
-import io.ottla.state.partition.DataCommand;
-import io.ottla.state.partition.DataEntryCodec;
-import io.ottla.state.partition.CommandResult;
-import io.ottla.state.partition.PartitionId;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.StoredRecord;
-import io.ottla.replication.api.ReplicationGroup;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

@@ -2,14 +2,14 @@ package io.ottla.cluster.forwarding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.state.partition.CommandResult;
+import io.ottla.replication.api.ReplicationGroup.Leadership;
+import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.rpc.Frame;
 import io.ottla.replication.rpc.PeerConnection;
 import io.ottla.replication.rpc.PeerServer;
 import io.ottla.replication.rpc.PeerService;
 import io.ottla.replication.rpc.PeerService.Answers;
-import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.state.partition.CommandResult;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -30,7 +30,8 @@ import org.junit.jupiter.api.Test;
 class LeaderClientTest {
   private static final InetAddress HERE = InetAddress.getLoopbackAddress();
   private static final RoundOutcome APPLIED =
-      new RoundOutcome.Applied(-1, List.of(new CommandResult.Appended(7), CommandResult.SEQUENCE_GAP));
+      new RoundOutcome.Applied(
+          -1, List.of(new CommandResult.Appended(7), CommandResult.SEQUENCE_GAP));
 
   private final Queue<Integer> arrived = new ConcurrentLinkedQueue<>();
 

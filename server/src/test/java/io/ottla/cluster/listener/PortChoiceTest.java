@@ -2,8 +2,8 @@ package io.ottla.cluster.listener;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.cluster.listener.PortChoice.Taken;
+import io.ottla.platform.result.ErrorCode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

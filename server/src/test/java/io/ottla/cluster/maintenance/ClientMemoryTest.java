@@ -5,40 +5,40 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.service.admin.Clusters;
-import io.ottla.service.admin.TopicDescription;
-import io.ottla.service.admin.Topics;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.Appended;
-import io.ottla.platform.result.ErrorDetail;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
+import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.append.Event;
-import io.ottla.service.consumer.ConsumerMembership;
-import io.ottla.service.consumer.ConsumerSettings;
-import io.ottla.service.consumer.Consumers;
-import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.CountedGroup;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.cluster.runtime.TestTime;
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryBudget;
+import io.ottla.platform.result.Appended;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.service.admin.Clusters;
+import io.ottla.service.admin.TopicDescription;
+import io.ottla.service.admin.Topics;
+import io.ottla.service.consumer.ConsumerMembership;
+import io.ottla.service.consumer.ConsumerSettings;
+import io.ottla.service.consumer.Consumers;
+import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.service.produce.ProduceEvents.ProduceResult;
 import io.ottla.service.produce.ProducerSequence;
 import io.ottla.service.produce.RegisterProducer;
-import io.ottla.state.producer.ProducerMemory;
-import io.ottla.cluster.api.DataGroup;
-import io.ottla.cluster.api.ServingCluster;
-import io.ottla.platform.disk.SystemDisk;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.StartFrom;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.Producer;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.state.producer.ProducerMemory;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
@@ -124,7 +124,9 @@ class ClientMemoryTest {
       long again = value(register(deployment)).id();
       TestDeployment.untilDone(
           () -> cluster(deployment).upkeep().producerExpiry().sweep(),
-          () -> publish(deployment, again, 1, "room again") instanceof ServiceResult.Ok<ProduceResult>);
+          () ->
+              publish(deployment, again, 1, "room again")
+                  instanceof ServiceResult.Ok<ProduceResult>);
       assertThat(refusal(publish(deployment, last, 1, "first")).code())
           .isEqualTo(ErrorCode.PRODUCER_EXPIRED);
     }
@@ -217,7 +219,8 @@ class ClientMemoryTest {
       AtomicInteger entries = new AtomicInteger();
       try (var group = new CountedGroup(cluster.dataGroups().getFirst(), entries)) {
         ProducerStateEviction shortening =
-            new ProducerStateEviction(with(List.of(group), cluster), cluster.producerMemory(), clock);
+            new ProducerStateEviction(
+                with(List.of(group), cluster), cluster.producerMemory(), clock);
         for (int i = 0; i < 5; i++) {
           shortening.sweep();
         }
@@ -264,7 +267,8 @@ class ClientMemoryTest {
       Consumers create = new Consumers(deployment.deployment(), coordinators);
       List<Long> consumers = new ArrayList<>();
       ServiceResult<ConsumerMembership> answer = consumer(create);
-      while (answer instanceof ServiceResult.Ok<ConsumerMembership>(var member) && consumers.size() < 50) {
+      while (answer instanceof ServiceResult.Ok<ConsumerMembership>(var member)
+          && consumers.size() < 50) {
         consumers.add(member.consumerId());
         answer = consumer(create);
       }

@@ -2,19 +2,19 @@ package io.ottla.cluster.maintenance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.replication.api.Entry;
 import io.ottla.state.partition.DataCommand;
 import io.ottla.state.partition.DataEntryCodec;
+import io.ottla.state.partition.DataGroupStateMachine;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionDirectories;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionListener;
 import io.ottla.state.partition.PartitionReader;
-import io.ottla.state.partition.DataGroupStateMachine;
-import io.ottla.platform.disk.ForgetfulDisk;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.segment.OpenFiles;
-import io.ottla.replication.api.Entry;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;

@@ -63,7 +63,10 @@ class DeploymentBootstrapTest {
                 InstantSource.system(),
                 ReplicationSettings.production(),
                 NodeConfig.NodePolicy.USUAL);
-        file = new DeploymentBootstrap(config, files(), SingleNodeMigration.open(config)).step(file, words).file();
+        file =
+            new DeploymentBootstrap(config, files(), SingleNodeMigration.open(config))
+                .step(file, words)
+                .file();
       }
     }
 

@@ -7,14 +7,14 @@ import io.ottla.cluster.directory.identity.DeploymentFiles;
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeFiles;
 import io.ottla.cluster.directory.layout.ClusterLayout;
-import io.ottla.cluster.reassignment.TransferSource;
 import io.ottla.cluster.listener.KafkaPorts;
+import io.ottla.cluster.reassignment.TransferSource;
+import io.ottla.platform.disk.ForgetfulDisk;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.platform.time.GuardedClock.TimeSource;
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
-import io.ottla.replication.api.ReplicationSettings;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NotDirectoryException;
@@ -196,7 +196,8 @@ final class GrowingNode {
     ClusterFiles files = new ClusterFiles(disk, List.of(HOME));
     DeploymentFiles deployment = DeploymentFiles.open(disk, List.of(HOME), files);
     deployment.takeNumber(Math.max(number, deployment.nextClusterNumber()));
-    BrokerDirectories homes = homes(ClusterFile.creating(identity, KafkaPorts.NONE), OptionalInt.empty());
+    BrokerDirectories homes =
+        homes(ClusterFile.creating(identity, KafkaPorts.NONE), OptionalInt.empty());
     homes.announce();
     deployment.add(logDirectory);
     homes.create(_ -> true, false);

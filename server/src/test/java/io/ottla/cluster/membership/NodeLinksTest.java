@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeIncarnations;
 import io.ottla.cluster.placement.BrokerAssignment;
+import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.remote.RaftInbox;
 import io.ottla.replication.rpc.Frame;
 import io.ottla.replication.rpc.PeerConnection;
 import io.ottla.replication.rpc.PeerServer;
-import io.ottla.replication.remote.RaftInbox;
-import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.transport.ClusterNetwork;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -37,7 +37,14 @@ class NodeLinksTest {
           UUID.randomUUID(), List.of(new GroupSpec(1, UUID.randomUUID(), List.of(1, 2), 1)));
   private final NodeFile file =
       new NodeFile(
-          2, 1, own, UUID.randomUUID(), List.of(own, lost), List.of(), true, NodeIncarnations.none(own));
+          2,
+          1,
+          own,
+          UUID.randomUUID(),
+          List.of(own, lost),
+          List.of(),
+          true,
+          NodeIncarnations.none(own));
 
   @AutoClose private PeerServer server;
   @AutoClose private NodeLinks links;

@@ -2,13 +2,13 @@ package io.ottla.cluster.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.security.tls.CertificateAuthority;
-import io.ottla.security.tls.TestCertificates;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.remote.Cable;
 import io.ottla.replication.rpc.PeerFiles;
 import io.ottla.replication.rpc.PeerTls;
-import io.ottla.replication.remote.Cable;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.security.tls.CertificateAuthority;
+import io.ottla.security.tls.TestCertificates;
 import io.ottla.testkit.FreePorts;
 import java.io.IOException;
 import java.net.ConnectException;

@@ -146,7 +146,8 @@ class PlacementTest {
       node(id, Presence.UP, "", DISK);
       brokers.put(new BrokerName(BrokerName.VOTERS, id), new SeenBroker(true, 0));
     }
-    apply(new TopologyCommand.SettleCluster(CLUSTER, placement().ofNewCluster(cells).orElseThrow()));
+    apply(
+        new TopologyCommand.SettleCluster(CLUSTER, placement().ofNewCluster(cells).orElseThrow()));
     IntStream.rangeClosed(1, 3 * cells)
         .forEach(id -> brokers.put(new BrokerName(CLUSTER, id), new SeenBroker(true, 0)));
   }

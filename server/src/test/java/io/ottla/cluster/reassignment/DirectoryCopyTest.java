@@ -29,7 +29,8 @@ class DirectoryCopyTest {
     ReassignmentSource offer = new ReassignmentSource(new SystemDisk(), from);
     DirectoryCopy copy = new DirectoryCopy(new SystemDisk(), to);
     assertThat(copy.pass(offer, 1, false, (_, _, _) -> {})).isEqualTo(4L * bytes.length);
-    assertThatThrownBy(() -> offer.files(ReassignmentSource.FINAL)).hasMessage("the broker still runs");
+    assertThatThrownBy(() -> offer.files(ReassignmentSource.FINAL))
+        .hasMessage("the broker still runs");
 
     Files.write(from.resolve("active"), new byte[10], StandardOpenOption.APPEND);
     Files.write(from.resolve("overwritten"), new byte[10], StandardOpenOption.WRITE);

@@ -10,22 +10,7 @@ import io.ottla.cluster.placement.BrokerAssignment;
 import io.ottla.cluster.placement.Reassignment;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.TopologyCommand;
-import io.ottla.state.partition.DataCommand;
-import io.ottla.state.partition.DataEntryCodec;
-import io.ottla.state.partition.CommandResult;
-import io.ottla.state.partition.PartitionConfig;
-import io.ottla.state.partition.PartitionDirectories;
-import io.ottla.state.partition.PartitionId;
-import io.ottla.state.partition.PartitionListener;
-import io.ottla.state.partition.PartitionRead;
-import io.ottla.state.partition.DataGroupStateMachine;
-import io.ottla.state.partition.SplitCheckpoints;
 import io.ottla.platform.disk.ForgetfulDisk;
-import io.ottla.storage.record.Compression;
-import io.ottla.storage.record.RecordBatch;
-import io.ottla.storage.record.RecordBatchBuilder;
-import io.ottla.storage.segment.OpenFiles;
-import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.CheckpointStore;
 import io.ottla.replication.api.Entry;
@@ -33,6 +18,21 @@ import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaFiles;
 import io.ottla.replication.api.ReplicatedState;
 import io.ottla.replication.journal.AckWatermarks;
+import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.partition.CommandResult;
+import io.ottla.state.partition.DataCommand;
+import io.ottla.state.partition.DataEntryCodec;
+import io.ottla.state.partition.DataGroupStateMachine;
+import io.ottla.state.partition.PartitionConfig;
+import io.ottla.state.partition.PartitionDirectories;
+import io.ottla.state.partition.PartitionId;
+import io.ottla.state.partition.PartitionListener;
+import io.ottla.state.partition.PartitionRead;
+import io.ottla.state.partition.SplitCheckpoints;
+import io.ottla.storage.record.Compression;
+import io.ottla.storage.record.RecordBatch;
+import io.ottla.storage.record.RecordBatchBuilder;
+import io.ottla.storage.segment.OpenFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -208,7 +208,8 @@ class SplitModelTest {
         Collections.fill(parent.checkpoints, from); // a start removes what only another one names
 
         parent.store =
-            new DataGroupStateMachine(group, disk, directories, new OpenFiles(10), PartitionListener.NONE);
+            new DataGroupStateMachine(
+                group, disk, directories, new OpenFiles(10), PartitionListener.NONE);
         parent.store.restore(from.state());
         parent.next = from.next();
       }
@@ -224,7 +225,8 @@ class SplitModelTest {
         for (int group = 1; group <= 3; group++) {
           advance(group, parents.get(group - 1));
         }
-        new ReassignmentTarget(CLUSTER, disk, homes, this, () -> false).step(agreed().orElseThrow());
+        new ReassignmentTarget(CLUSTER, disk, homes, this, () -> false)
+            .step(agreed().orElseThrow());
         new AssignmentReconciler(CLUSTER, disk, homes, this).settle(agreed().orElseThrow());
         if (runs) {
           check();

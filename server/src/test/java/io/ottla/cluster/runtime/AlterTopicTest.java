@@ -4,13 +4,13 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.service.admin.Topics;
 import io.ottla.cluster.append.Event;
+import io.ottla.service.admin.Topics;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
+import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionId;
-import io.ottla.state.metadata.TopicConfig;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

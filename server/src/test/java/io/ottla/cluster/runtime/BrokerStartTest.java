@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.cluster.directory.space.Shortage;
-import io.ottla.state.partition.PartitionDirectories;
-import io.ottla.state.partition.DataGroupStateMachine;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.ForgetfulDisk;
-import io.ottla.storage.segment.OpenFiles;
+import io.ottla.replication.transport.RaftBrokerConfig;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
 import io.ottla.state.metadata.MetadataStateMachine;
-import io.ottla.replication.transport.RaftBrokerConfig;
+import io.ottla.state.partition.DataGroupStateMachine;
+import io.ottla.state.partition.PartitionDirectories;
+import io.ottla.storage.segment.OpenFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -63,7 +63,8 @@ class BrokerStartTest {
     }
 
     @Override
-    public DataGroupStateMachine newStore(int group, PartitionDirectories directories, OpenFiles files) {
+    public DataGroupStateMachine newStore(
+        int group, PartitionDirectories directories, OpenFiles files) {
       throw new AssertionError("nothing is started");
     }
 

@@ -3,10 +3,11 @@ package io.ottla.cluster.runtime;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.cluster.append.Event;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.ConsumerSettings;
 import io.ottla.service.consumer.Consumers;
 import io.ottla.service.coordinator.GroupCoordinators;
@@ -14,7 +15,6 @@ import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.service.produce.ProducerSequence;
 import io.ottla.service.produce.RegisterProducer;
-import io.ottla.platform.disk.SystemDisk;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.StartFrom;
 import java.nio.ByteBuffer;
@@ -113,7 +113,8 @@ public final class ClientHeap {
     say("appended " + producers * (long) requests + " requests", startNanos);
   }
 
-  private ServiceResult<?> publish(ProduceEvents produce, long producer, long sequence, int partitions) {
+  private ServiceResult<?> publish(
+      ProduceEvents produce, long producer, long sequence, int partitions) {
     List<Event> events = new ArrayList<>();
     ByteBuffer value = ByteBuffer.wrap("{\"post\":99}".getBytes(UTF_8));
     for (int p = 0; p < partitions; p++) {

@@ -4,9 +4,9 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.cluster.runtime.TroubledDisk.Operation;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.DescribeClusters;
-import io.ottla.cluster.runtime.TroubledDisk.Operation;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -72,7 +72,8 @@ class ClusterDeletionTest {
       assertThat(deployment.deployment().all()).isEmpty();
       assertThat(new DescribeClusters(deployment.deployment()).notServed())
           .singleElement()
-          .satisfies(each -> assertThat(each.state()).isEqualTo(OfflineCluster.NotServedState.DELETING));
+          .satisfies(
+              each -> assertThat(each.state()).isEqualTo(OfflineCluster.NotServedState.DELETING));
 
       disk.setTrouble((operation, path) -> {});
       value(delete.delete("c1"));

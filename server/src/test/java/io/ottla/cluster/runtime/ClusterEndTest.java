@@ -4,9 +4,9 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.runtime.TroubledDisk.Operation;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
-import io.ottla.cluster.runtime.TroubledDisk.Operation;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

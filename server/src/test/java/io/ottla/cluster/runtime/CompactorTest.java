@@ -4,32 +4,32 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.append.Event;
+import io.ottla.cluster.maintenance.Compactor;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.service.admin.TopicDescription;
 import io.ottla.service.admin.Topics;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.cluster.append.Event;
 import io.ottla.service.fetch.FetchEvents;
 import io.ottla.service.fetch.FetchRequest;
 import io.ottla.service.fetch.FetchResult;
+import io.ottla.service.fetch.reader.BatchReader;
+import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.service.produce.ProduceEvents.ProduceResult;
-import io.ottla.service.fetch.reader.BatchReader;
-import io.ottla.service.fetch.reader.ReadLimits;
+import io.ottla.state.metadata.CleanupPolicy;
+import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.partition.PartitionReplica;
-import io.ottla.cluster.maintenance.Compactor;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
 import io.ottla.storage.segment.SegmentSummary;
-import io.ottla.state.metadata.CleanupPolicy;
-import io.ottla.state.metadata.Topic;
-import io.ottla.replication.api.ReplicationSettings;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
@@ -286,7 +286,8 @@ class CompactorTest {
                     Optional.empty())));
   }
 
-  private static ServiceResult<TopicDescription> alter(TestDeployment deployment, CleanupPolicy policy) {
+  private static ServiceResult<TopicDescription> alter(
+      TestDeployment deployment, CleanupPolicy policy) {
     return new Topics(deployment.deployment())
         .alter(
             new Topics.TopicRequest(

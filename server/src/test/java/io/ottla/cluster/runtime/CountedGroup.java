@@ -1,11 +1,11 @@
 package io.ottla.cluster.runtime;
 
+import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.append.AccumulatorLimits;
-import io.ottla.cluster.api.DataGroup;
+import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionReader;
-import io.ottla.replication.api.ReplicationGroup;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -5,14 +5,14 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.DescribeTopics;
 import io.ottla.service.admin.TopicDescription;
 import io.ottla.service.admin.Topics;
-import io.ottla.platform.result.ErrorDetail;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,8 +3,8 @@ package io.ottla.cluster.runtime;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.service.admin.Clusters;
 import io.ottla.cluster.runtime.TroubledDisk.Operation;
+import io.ottla.service.admin.Clusters;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

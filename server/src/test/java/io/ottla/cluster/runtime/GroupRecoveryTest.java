@@ -6,20 +6,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.service.admin.Clusters;
-import io.ottla.service.admin.Clusters.StopMode;
-import io.ottla.service.admin.Readiness;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.service.admin.verification.CheckCluster;
-import io.ottla.service.admin.verification.ClusterCheck;
 import io.ottla.cluster.directory.identity.ClusterFiles;
 import io.ottla.cluster.directory.identity.ClusterFiles.ClusterCopies;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.journal.AckWatermarks;
+import io.ottla.service.admin.Clusters;
+import io.ottla.service.admin.Clusters.StopMode;
+import io.ottla.service.admin.Readiness;
+import io.ottla.service.admin.verification.CheckCluster;
+import io.ottla.service.admin.verification.ClusterCheck;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -168,8 +168,8 @@ class GroupRecoveryTest {
     }
   }
 
-  private static ServiceResult<List<String>> recoverAll(Disk disk, Path data, int from, boolean execute)
-      throws IOException {
+  private static ServiceResult<List<String>> recoverAll(
+      Disk disk, Path data, int from, boolean execute) throws IOException {
     try (var recover = RecoverDeployment.open(List.of(data), disk, InstantSource.fixed(NOW))) {
       return recover.recoverAllGroups("c1", from, execute);
     }

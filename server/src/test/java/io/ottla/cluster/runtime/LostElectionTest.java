@@ -4,10 +4,10 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.append.Event;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.cluster.append.Event;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.service.produce.ProduceEvents.ProduceResult;
@@ -43,7 +43,9 @@ class LostElectionTest {
       await()
           .during(Duration.ofSeconds(3))
           .atMost(Duration.ofSeconds(6))
-          .until(() -> publish(deployment, Duration.ofMillis(100)) instanceof ServiceResult.Refused<?>);
+          .until(
+              () ->
+                  publish(deployment, Duration.ofMillis(100)) instanceof ServiceResult.Refused<?>);
       for (Path obstacle : obstacles) {
         Files.delete(obstacle);
       }

@@ -2,9 +2,9 @@ package io.ottla.cluster.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.TopicConfig;
+import io.ottla.state.partition.PartitionConfig;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

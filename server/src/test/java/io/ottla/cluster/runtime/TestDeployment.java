@@ -2,19 +2,19 @@ package io.ottla.cluster.runtime;
 
 import static org.assertj.core.api.Assertions.assertThatCode;
 
+import io.ottla.cluster.api.DataGroup;
+import io.ottla.platform.disk.Disk;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Readiness;
 import io.ottla.service.admin.TopicDescription;
 import io.ottla.service.admin.Topics;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.cluster.api.DataGroup;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionReader;
-import io.ottla.platform.disk.Disk;
-import io.ottla.platform.disk.SystemDisk;
-import io.ottla.replication.api.ReplicationSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -200,7 +200,8 @@ public final class TestDeployment implements AutoCloseable {
   public static <T> T value(ServiceResult<T> answer) {
     return switch (answer) {
       case ServiceResult.Ok<T>(T value) -> value;
-      case ServiceResult.Refused<T>(ServiceError refusal) -> throw new AssertionError("refused: " + refusal);
+      case ServiceResult.Refused<T>(ServiceError refusal) ->
+          throw new AssertionError("refused: " + refusal);
     };
   }
 

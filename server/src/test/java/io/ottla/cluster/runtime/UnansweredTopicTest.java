@@ -3,11 +3,11 @@ package io.ottla.cluster.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.TopicDescription;
 import io.ottla.service.admin.Topics;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,9 +2,9 @@ package io.ottla.cluster.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.service.admin.DescribeClusters;
-import io.ottla.cluster.runtime.TroubledDisk.Operation;
 import io.ottla.cluster.directory.identity.QuarantinedDirectory;
+import io.ottla.cluster.runtime.TroubledDisk.Operation;
+import io.ottla.service.admin.DescribeClusters;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

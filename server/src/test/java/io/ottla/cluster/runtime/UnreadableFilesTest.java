@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.runtime.TroubledDisk.Operation;
 import io.ottla.service.admin.ClusterDescription.BrokerDescription;
 import io.ottla.service.admin.DescribeClusters;
-import io.ottla.cluster.runtime.TroubledDisk.Operation;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -3,20 +3,20 @@ package io.ottla.http.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.security.authentication.ClientCertificates;
+import io.ottla.http.server.HttpServer;
+import io.ottla.http.wire.head.AllowedOrigins;
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.authentication.AuthenticatorChain;
+import io.ottla.security.authentication.ClientCertificates;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.security.authorization.Permissions.Role;
 import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.security.tls.TestCertificates;
 import io.ottla.security.tls.TlsFiles;
 import io.ottla.security.tls.TlsIdentity;
-import io.ottla.security.authorization.Permissions;
-import io.ottla.security.authorization.Permissions.Role;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.TokenRegistry;
 import io.ottla.security.token.Tokens;
-import io.ottla.platform.disk.SystemDisk;
-import io.ottla.http.wire.head.AllowedOrigins;
-import io.ottla.http.server.HttpServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -72,7 +72,11 @@ class CertifiedCallersTest {
     ClientCertificates certificates =
         new ClientCertificates(
             identity.clientAuthorities(),
-            Map.of(OPERATOR, Permissions.of(Role.OPERATOR), "CN=" + WRITER, Permissions.parse("produce:o")),
+            Map.of(
+                OPERATOR,
+                Permissions.of(Role.OPERATOR),
+                "CN=" + WRITER,
+                Permissions.parse("produce:o")),
             InstantSource.system());
     server =
         ServedDeployment.open(

@@ -2,9 +2,9 @@ package io.ottla.http.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.security.authentication.AuthenticatorChain;
-import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.http.server.HttpServer;
+import io.ottla.http.wire.head.AllowedOrigins;
+import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.testkit.Api;
 import java.io.IOException;
 import java.net.URI;
@@ -22,7 +22,10 @@ class InsecureServerTest {
   void whoAsksWhetherItIsReadyIsWarned() throws IOException, InterruptedException {
     HttpServer.Security none =
         new HttpServer.Security(
-            AuthenticatorChain.OPEN, Optional.empty(), Optional.empty(), AllowedOrigins.of("0.0.0.0"));
+            AuthenticatorChain.OPEN,
+            Optional.empty(),
+            Optional.empty(),
+            AllowedOrigins.of("0.0.0.0"));
     try (ServedDeployment server = ServedDeployment.open(directory, none);
         Api api = new Api(URI.create("http://127.0.0.1:" + server.port()))) {
       JsonNode ready = api.get("/health/ready").expect(200);

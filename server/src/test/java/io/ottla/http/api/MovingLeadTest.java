@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.runtime.Cluster;
-import io.ottla.cluster.membership.DeploymentView.Listed;
 import io.ottla.cluster.listener.KafkaPorts;
+import io.ottla.cluster.membership.DeploymentView.Listed;
+import io.ottla.cluster.runtime.Cluster;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -3,6 +3,9 @@ package io.ottla.http.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.http.server.HttpServer;
+import io.ottla.http.wire.head.AllowedOrigins;
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Grant;
@@ -11,9 +14,6 @@ import io.ottla.security.authorization.Permissions.Role;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.TokenRegistry;
 import io.ottla.security.token.Tokens;
-import io.ottla.platform.disk.SystemDisk;
-import io.ottla.http.wire.head.AllowedOrigins;
-import io.ottla.http.server.HttpServer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -161,7 +161,8 @@ class PermissionsTest {
     create("a", Permissions.of(Role.ADMIN));
     create("o", Permissions.of(Role.OPERATOR));
     for (Map.Entry<String, List<String>> caller : GRANTS.entrySet()) {
-      create(caller.getKey(), Permissions.of(caller.getValue().stream().map(Grant::parse).toList()));
+      create(
+          caller.getKey(), Permissions.of(caller.getValue().stream().map(Grant::parse).toList()));
     }
     watch = TokenRegistry.start(file, InstantSource.system());
     server =

@@ -2,19 +2,19 @@ package io.ottla.http.api;
 
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.service.Services;
-import io.ottla.cluster.runtime.BrokerSettings;
-import io.ottla.cluster.runtime.Deployment;
-import io.ottla.cluster.membership.NodeConfig;
-import io.ottla.cluster.membership.Nodes;
+import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.ServerAddress;
-import io.ottla.cluster.directory.space.DiskReserve;
-import io.ottla.service.webhook.WebhookClient;
-import io.ottla.service.webhook.TargetRules;
-import io.ottla.platform.disk.SystemDisk;
+import io.ottla.cluster.membership.NodeConfig;
+import io.ottla.cluster.membership.Nodes;
+import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.runtime.Deployment;
 import io.ottla.http.server.HttpServer;
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.service.Services;
+import io.ottla.service.webhook.TargetRules;
+import io.ottla.service.webhook.WebhookClient;
 import io.ottla.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;

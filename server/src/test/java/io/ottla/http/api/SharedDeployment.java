@@ -1,7 +1,7 @@
 package io.ottla.http.api;
 
-import io.ottla.platform.disk.SystemDisk;
 import io.ottla.http.handler.metrics.KafkaStats;
+import io.ottla.platform.disk.SystemDisk;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;

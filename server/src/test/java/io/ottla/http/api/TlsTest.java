@@ -4,14 +4,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.http.server.HttpServer;
+import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.security.tls.Pem;
 import io.ottla.security.tls.TestCertificates;
 import io.ottla.security.tls.TlsFiles;
 import io.ottla.security.tls.TlsIdentity;
-import io.ottla.http.wire.head.AllowedOrigins;
-import io.ottla.http.server.HttpServer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigInteger;
@@ -61,7 +61,8 @@ class TlsTest {
                 AuthenticatorChain.OPEN,
                 Optional.empty(),
                 Optional.of(identity),
-                new AllowedOrigins("127.0.0.1", true, Set.of(), Set.of("https://app.example.org"))));
+                new AllowedOrigins(
+                    "127.0.0.1", true, Set.of(), Set.of("https://app.example.org"))));
   }
 
   private TlsFiles files() {

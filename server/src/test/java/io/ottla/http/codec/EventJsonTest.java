@@ -4,14 +4,14 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.cluster.append.Event;
-import io.ottla.service.produce.ProduceEvents.ProduceResult;
-import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.json.RandomJson;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.service.produce.ProduceEvents.ProduceResult;
+import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.StoredRecord;
 import java.nio.ByteBuffer;

@@ -5,10 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.ottla.platform.result.ErrorDetail;
-import io.ottla.state.group.model.StartFrom;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
+import io.ottla.platform.result.ErrorDetail;
+import io.ottla.state.group.model.StartFrom;
 import java.util.Map;
 import java.util.Set;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;

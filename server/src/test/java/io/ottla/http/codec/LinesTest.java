@@ -4,13 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.ottla.platform.result.ErrorDetail;
 import io.ottla.cluster.append.Event;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.KeyPointer;
 import io.ottla.http.json.RandomJson;
 import io.ottla.http.json.Utf8;
+import io.ottla.platform.result.ErrorDetail;
 import io.ottla.testkit.Effort;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

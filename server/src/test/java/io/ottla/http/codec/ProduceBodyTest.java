@@ -7,14 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.ottla.platform.result.ErrorDetail;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.cluster.append.Event;
-import io.ottla.service.produce.ProducerSequence;
 import io.ottla.http.codec.ProduceBody.Beside;
 import io.ottla.http.codec.ProduceBody.Results;
 import io.ottla.http.json.InvalidJsonException;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.service.produce.ProducerSequence;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Optional;
@@ -133,7 +133,8 @@ class ProduceBodyTest {
         refusal(
             "{\"topic\":\"t\",\"events\":[{},{\"sequence\":1}]}".getBytes(UTF_8), Beside.NOTHING);
 
-    assertThat(refusal.facts()).contains(new ErrorDetail.Field("sequence"), new ErrorDetail.Index(1));
+    assertThat(refusal.facts())
+        .contains(new ErrorDetail.Field("sequence"), new ErrorDetail.Index(1));
   }
 
   @Test
@@ -234,9 +235,11 @@ class ProduceBodyTest {
         refusal("{\"topic\":\"a\",\"events\":[{\"topic\":\"a\"}]}".getBytes(UTF_8));
 
     assertThat(unknown.facts()).contains(new ErrorDetail.Field("keys"), new ErrorDetail.Index(2));
-    assertThat(noObject.facts()).contains(new ErrorDetail.Field("events"), new ErrorDetail.Index(1));
+    assertThat(noObject.facts())
+        .contains(new ErrorDetail.Field("events"), new ErrorDetail.Index(1));
     assertThat(broken.facts()).contains(new ErrorDetail.Index(0));
-    assertThat(topicInEvent.facts()).contains(new ErrorDetail.Index(0), new ErrorDetail.Field("topic"));
+    assertThat(topicInEvent.facts())
+        .contains(new ErrorDetail.Index(0), new ErrorDetail.Field("topic"));
   }
 
   @ParameterizedTest
@@ -310,7 +313,8 @@ class ProduceBodyTest {
     assertThat(refusal(deep.getBytes(UTF_8)).detail()).contains("deeper");
     assertThat(refusal(deepObjects.getBytes(UTF_8)).detail()).contains("deeper");
     assertThat(refusal(many.getBytes(UTF_8)).code()).isEqualTo(ErrorCode.BATCH_TOO_LARGE);
-    assertThat(refusal(headers.getBytes(UTF_8)).facts()).contains(new ErrorDetail.Field("header_list"));
+    assertThat(refusal(headers.getBytes(UTF_8)).facts())
+        .contains(new ErrorDetail.Field("header_list"));
   }
 
   @Test

@@ -2,10 +2,10 @@ package io.ottla.http.problem;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.http.wire.response.Reply;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -1,15 +1,15 @@
 package io.ottla.http.server;
 
-import io.ottla.security.token.TokenFile;
-import io.ottla.security.token.Tokens;
-import io.ottla.service.Services;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
-import io.ottla.platform.disk.SystemDisk;
 import io.ottla.http.handler.audit.AuditEntries;
 import io.ottla.http.handler.metrics.ServerCounts;
 import io.ottla.http.routing.Route;
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.security.token.TokenFile;
+import io.ottla.security.token.Tokens;
+import io.ottla.service.Services;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,10 +2,10 @@ package io.ottla.http.server;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.cluster.append.Event;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.produce.ProduceEvents.StreamRequest;
 import io.ottla.service.produce.ProduceStream;
 import io.ottla.service.produce.ProduceStream.CommittedRange;

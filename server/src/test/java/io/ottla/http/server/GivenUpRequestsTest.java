@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.http.json.JsonBuffer;
+import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.http.wire.response.SlowClients;
-import io.ottla.http.routing.Route;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -3,13 +3,13 @@ package io.ottla.http.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.http.json.JsonBuffer;
-import io.ottla.http.wire.response.Reply;
-import io.ottla.http.wire.response.StreamBody;
-import io.ottla.http.wire.response.StreamOutput;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.server.RawHttp.Answer;
 import io.ottla.http.server.RawHttp.Exchange;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.http.wire.response.StreamBody;
+import io.ottla.http.wire.response.StreamOutput;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

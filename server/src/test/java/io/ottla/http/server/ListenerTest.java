@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.helidon.webserver.WebServer;
-import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.http.json.JsonBuffer;
-import io.ottla.http.wire.response.Reply;
 import io.ottla.http.routing.Route;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.memory.MemoryBudget;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

@@ -2,16 +2,16 @@ package io.ottla.http.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.http.wire.head.RequestHeaders;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.handler.page.PageRoutes;
+import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.routing.Route;
 import io.ottla.http.routing.Route.Handling;
+import io.ottla.http.wire.head.RequestHeaders;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.testkit.openapi.ApiDescription;
 import io.ottla.testkit.openapi.Operation;
 import io.ottla.testkit.openapi.Parameter;

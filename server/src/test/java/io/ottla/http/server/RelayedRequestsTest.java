@@ -5,18 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.helidon.webserver.CloseConnectionException;
 import io.ottla.cluster.membership.NodeConfig;
 import io.ottla.cluster.membership.Nodes;
-import io.ottla.platform.disk.SystemDisk;
+import io.ottla.http.json.JsonBuffer;
+import io.ottla.http.proxy.RequestForwarder;
+import io.ottla.http.routing.Route;
+import io.ottla.http.routing.Route.Handling;
 import io.ottla.http.security.AddressLimit;
 import io.ottla.http.wire.body.BodyReader;
 import io.ottla.http.wire.head.Media;
-import io.ottla.http.json.JsonBuffer;
-import io.ottla.http.proxy.RequestForwarder;
 import io.ottla.http.wire.response.ForwardedResponse;
 import io.ottla.http.wire.response.Reply;
-import io.ottla.http.routing.Route;
-import io.ottla.http.routing.Route.Handling;
-import io.ottla.replication.rpc.PeerConnection;
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.rpc.PeerConnection;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.FreePorts;
 import java.io.DataOutputStream;
@@ -232,7 +232,8 @@ class RelayedRequestsTest {
   @Test
   void aRequestIsPassedOnOnlyOnce() throws Exception {
     int other = 6 - leading() - following();
-    try (PeerConnection connection = nodes.get(other - 1).open(following(), RequestForwarder.SERVICE);
+    try (PeerConnection connection =
+            nodes.get(other - 1).open(following(), RequestForwarder.SERVICE);
         RawHttp http = new RawHttp(connection.socket())) {
       DataOutputStream client = new DataOutputStream(connection.socket().getOutputStream());
       client.writeByte(4);

@@ -4,13 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.http.wire.head.Media;
-import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.routing.Route.Handling;
+import io.ottla.http.wire.head.Media;
+import io.ottla.http.wire.head.RequestHeaders;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.List;

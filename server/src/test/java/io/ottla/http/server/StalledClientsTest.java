@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.http.json.JsonBuffer;
+import io.ottla.http.routing.RequestHandler;
+import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.http.wire.response.SlowClients;
 import io.ottla.http.wire.response.StreamBody;
 import io.ottla.http.wire.response.StreamOutput;
-import io.ottla.http.routing.RequestHandler;
-import io.ottla.http.routing.Route;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;

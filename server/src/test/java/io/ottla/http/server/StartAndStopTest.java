@@ -3,12 +3,12 @@ package io.ottla.http.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.http.wire.response.Reply;
-import io.ottla.http.wire.response.StreamBody;
-import io.ottla.http.wire.response.StreamOutput;
 import io.ottla.http.routing.Route;
 import io.ottla.http.server.RawHttp.Answer;
 import io.ottla.http.server.RawHttp.Exchange;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.http.wire.response.StreamBody;
+import io.ottla.http.wire.response.StreamOutput;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

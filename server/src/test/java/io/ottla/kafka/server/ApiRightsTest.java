@@ -3,6 +3,10 @@ package io.ottla.kafka.server;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.kafka.handler.cluster.AutoTopicCreation;
+import io.ottla.kafka.request.Api;
+import io.ottla.kafka.wire.Records;
+import io.ottla.platform.memory.MemoryPool;
 import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.Authenticator;
 import io.ottla.security.authentication.AuthenticatorChain;
@@ -10,10 +14,6 @@ import io.ottla.security.authentication.Principal;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
-import io.ottla.platform.memory.MemoryPool;
-import io.ottla.kafka.handler.cluster.AutoTopicCreation;
-import io.ottla.kafka.request.Api;
-import io.ottla.kafka.wire.Records;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -128,7 +128,8 @@ class ApiRightsTest {
                   || (key == ApiKeys.DESCRIBE_TRANSACTIONS
                       && !rights.allowEverywhere(Action.DESCRIBE)))
               || rights.allowTransactionalId("c1", "t"))
-          && rights.allow(ApiPermission.of(key).action().orElseThrow(), Optional.of("c1"), topic, group);
+          && rights.allow(
+              ApiPermission.of(key).action().orElseThrow(), Optional.of("c1"), topic, group);
     }
   }
 

@@ -3,24 +3,24 @@ package io.ottla.kafka.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.api.BrokerEndpoint;
+import io.ottla.cluster.directory.space.DiskReserve;
+import io.ottla.cluster.listener.AdvertisedAddress;
+import io.ottla.cluster.listener.KafkaAddress;
+import io.ottla.cluster.listener.KafkaPorts;
+import io.ottla.cluster.listener.ServerAddress;
+import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.runtime.Deployment;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.ClusterDescription.BrokerDescription;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.cluster.runtime.BrokerSettings;
-import io.ottla.cluster.runtime.Deployment;
-import io.ottla.cluster.listener.AdvertisedAddress;
-import io.ottla.cluster.listener.KafkaAddress;
-import io.ottla.cluster.listener.KafkaPorts;
-import io.ottla.cluster.listener.ServerAddress;
-import io.ottla.cluster.api.BrokerEndpoint;
-import io.ottla.cluster.directory.space.DiskReserve;
-import io.ottla.platform.disk.SystemDisk;
-import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.testkit.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -111,7 +111,8 @@ class BrokerPortsTest {
     usual.close();
   }
 
-  private ServiceResult<ClusterDescription> create(String name, int brokers, OptionalInt kafkaPort) {
+  private ServiceResult<ClusterDescription> create(
+      String name, int brokers, OptionalInt kafkaPort) {
     return useCases
         .clusters()
         .create(

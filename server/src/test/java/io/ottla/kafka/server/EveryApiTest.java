@@ -2,16 +2,16 @@ package io.ottla.kafka.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.security.authentication.Authentication;
-import io.ottla.security.authentication.Principal;
-import io.ottla.security.authentication.RateLimits;
-import io.ottla.security.authorization.Permissions;
 import io.ottla.kafka.handler.cluster.AutoTopicCreation;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.wire.ReplyBuffer;
+import io.ottla.security.authentication.Authentication;
+import io.ottla.security.authentication.Principal;
+import io.ottla.security.authentication.RateLimits;
+import io.ottla.security.authorization.Permissions;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;

@@ -41,7 +41,8 @@ class HostileFramesTest {
   }
 
   private void send(TestService service, int frames) {
-    List<Api<?>> apis = List.copyOf(ApiTable.ofThisServer(AutoTopicCreation.createsNothing()).all());
+    List<Api<?>> apis =
+        List.copyOf(ApiTable.ofThisServer(AutoTopicCreation.createsNothing()).all());
     for (int i = 0; i < frames; i++) {
       Api<?> api = apis.get(random.nextInt(apis.size()));
       short version = (short) (api.lowest() + random.nextInt(api.highest() - api.lowest() + 1));

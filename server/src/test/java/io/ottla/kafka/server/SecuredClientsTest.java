@@ -5,21 +5,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.ottla.security.authentication.ClientCertificates;
+import io.ottla.kafka.request.Api;
+import io.ottla.kafka.request.Response;
+import io.ottla.kafka.sasl.SaslSession;
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.authentication.AuthenticatorChain;
+import io.ottla.security.authentication.ClientCertificates;
 import io.ottla.security.authentication.RateLimits;
+import io.ottla.security.authorization.Permissions;
 import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.security.tls.TestCertificates;
 import io.ottla.security.tls.TlsFiles;
 import io.ottla.security.tls.TlsIdentity;
-import io.ottla.security.authorization.Permissions;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.TokenRegistry;
 import io.ottla.security.token.Tokens;
-import io.ottla.platform.disk.SystemDisk;
-import io.ottla.kafka.request.Api;
-import io.ottla.kafka.request.Response;
-import io.ottla.kafka.sasl.SaslSession;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -305,7 +305,8 @@ class SecuredClientsTest {
   /** Returns what the first answer of SCRAM has behind its nonce: the salt and the iterations. */
   private static String saltOf(String name) throws InterruptedException {
     var session =
-        new SaslSession(AuthenticatorChain.guardedBy(List.of(watch)), InetAddress.getLoopbackAddress());
+        new SaslSession(
+            AuthenticatorChain.guardedBy(List.of(watch)), InetAddress.getLoopbackAddress());
     session.handshake(new SaslHandshakeRequestData().setMechanism("SCRAM-SHA-256"));
     byte[] first = ("n,,n=" + name + ",r=nonce").getBytes(UTF_8);
     var answer = session.authenticate(new SaslAuthenticateRequestData().setAuthBytes(first));

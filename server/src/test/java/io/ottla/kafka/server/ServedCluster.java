@@ -1,15 +1,15 @@
 package io.ottla.kafka.server;
 
+import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.runtime.Deployment;
+import io.ottla.kafka.request.ListenerBroker;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.service.Services;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Topics;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.cluster.runtime.BrokerSettings;
-import io.ottla.cluster.runtime.Deployment;
-import io.ottla.platform.disk.SystemDisk;
-import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.storage.record.Compression;
-import io.ottla.replication.api.ReplicationSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

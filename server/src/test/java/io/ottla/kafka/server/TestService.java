@@ -1,12 +1,12 @@
 package io.ottla.kafka.server;
 
-import io.ottla.security.authentication.AuthenticatorChain;
-import io.ottla.security.tls.TlsIdentity;
-import io.ottla.platform.memory.MemoryPool;
 import io.ottla.kafka.handler.cluster.AutoTopicCreation;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.platform.memory.MemoryPool;
+import io.ottla.security.authentication.AuthenticatorChain;
+import io.ottla.security.tls.TlsIdentity;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

@@ -9,6 +9,7 @@ class ServiceErrorTest {
   void aFactReplacesAnEarlierOneOfItsType() {
     ServiceError refusal = ServiceError.invalid("topic", "x").atIndex(1).inField("topics");
 
-    assertThat(refusal.facts()).containsExactly(new ErrorDetail.Index(1), new ErrorDetail.Field("topics"));
+    assertThat(refusal.facts())
+        .containsExactly(new ErrorDetail.Index(1), new ErrorDetail.Field("topics"));
   }
 }

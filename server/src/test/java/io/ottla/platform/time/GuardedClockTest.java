@@ -2,8 +2,8 @@ package io.ottla.platform.time;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.platform.time.GuardedClock.TimeSource;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.time.GuardedClock.TimeSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

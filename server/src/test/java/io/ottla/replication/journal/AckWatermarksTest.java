@@ -2,10 +2,10 @@ package io.ottla.replication.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.ForgetfulDisk;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.platform.concurrent.IdleTracker;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -144,7 +144,8 @@ class AckWatermarksTest {
   @Test
   void aNoteThatWasWrittenUnforcedIsForcedWhenNothingChangesAnyMore() throws Exception {
     try (AckWatermarks notes = AckWatermarks.open(disk, directory, 1)) {
-      notes.every(Duration.ofMillis(5), IdleTracker.CONSTANT, _ -> Map.of(GROUP, note(3, 7)), e -> {});
+      notes.every(
+          Duration.ofMillis(5), IdleTracker.CONSTANT, _ -> Map.of(GROUP, note(3, 7)), e -> {});
 
       Awaitility.await().until(() -> forcedIndex() == 7);
     }
@@ -184,11 +185,14 @@ class AckWatermarksTest {
     return forgetful;
   }
 
-  private void assertSurvivesPowerCuts(ForgetfulDisk disk, AckWatermark expected) throws IOException {
+  private void assertSurvivesPowerCuts(ForgetfulDisk disk, AckWatermark expected)
+      throws IOException {
     for (int seed = 0; seed < 50; seed++) {
       ForgetfulDisk after = disk.fork();
       after.powerCut(new Random(seed));
-      assertThat(AckWatermarks.look(after, directory, GROUP)).as("seed %d", seed).contains(expected);
+      assertThat(AckWatermarks.look(after, directory, GROUP))
+          .as("seed %d", seed)
+          .contains(expected);
     }
   }
 

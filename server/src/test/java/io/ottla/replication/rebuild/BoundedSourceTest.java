@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.replication.FakeDivision;
-import io.ottla.replication.transport.ReplicaSource;
 import io.ottla.replication.rebuild.BoundedSource.SourceHangsException;
+import io.ottla.replication.transport.ReplicaSource;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.TestCluster;
-import io.ottla.replication.remote.Machines.Machine;
 import io.ottla.replication.api.ReplicaFiles;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.journal.VoteFile;
+import io.ottla.replication.remote.Machines.Machine;
 import io.ottla.replication.transport.FastFailover;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -2,11 +2,11 @@ package io.ottla.replication.remote;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.replication.remote.Machines.Machine;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.remote.Machines.Machine;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

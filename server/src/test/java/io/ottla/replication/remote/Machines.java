@@ -2,14 +2,14 @@ package io.ottla.replication.remote;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.replication.rpc.PeerClient;
-import io.ottla.replication.rpc.PeerServer;
 import io.ottla.replication.HangingDisk;
 import io.ottla.replication.RaftBroker;
 import io.ottla.replication.RegisterState;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.rpc.PeerClient;
+import io.ottla.replication.rpc.PeerServer;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.replication.transport.RaftBrokerConfig;
 import java.io.IOException;

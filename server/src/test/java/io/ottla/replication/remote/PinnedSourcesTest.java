@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.replication.remote.PinnedSources.SourceLease;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.ReplicatedState.PinnedFile;
+import io.ottla.replication.remote.PinnedSources.SourceLease;
 import io.ottla.replication.transport.ReplicaSource;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.RaftBroker;
 import io.ottla.replication.TestCluster;
-import io.ottla.replication.remote.Machines.Machine;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.remote.Machines.Machine;
 import io.ottla.replication.transport.FirstElection;
 import java.io.IOException;
 import java.nio.file.Path;

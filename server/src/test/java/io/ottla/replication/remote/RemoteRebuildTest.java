@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.TestCluster;
-import io.ottla.replication.remote.Machines.Machine;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.remote.Machines.Machine;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -104,7 +104,8 @@ class SerialRpcSenderTest {
   @Test
   void aCallFailsWithoutAThreadAndALaterOneFindsOne() throws Exception {
     AtomicBoolean isFull = new AtomicBoolean(true);
-    try (SerialRpcSender lane = new SerialRpcSender(client, task -> new LimitedThread(task, isFull), true)) {
+    try (SerialRpcSender lane =
+        new SerialRpcSender(client, task -> new LimitedThread(task, isFull), true)) {
       CompletableFuture<Frame> first = lane.call(() -> numbered(1), LONG);
       assertThat(first).isCompletedExceptionally();
 

@@ -2,8 +2,8 @@ package io.ottla.replication.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.api.Proposal;
+import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;

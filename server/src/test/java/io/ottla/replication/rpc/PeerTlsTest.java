@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.security.tls.TestCertificates;
-import io.ottla.platform.disk.SystemDisk;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -2,12 +2,12 @@ package io.ottla.security.authentication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.security.authorization.Permissions;
 import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.security.tls.ClientAuthorities;
 import io.ottla.security.tls.Pem;
 import io.ottla.security.tls.TestCertificates;
-import io.ottla.security.authorization.Permissions;
-import io.ottla.platform.disk.SystemDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;

@@ -45,7 +45,8 @@ class QuotaTrackerTest {
 
   @Test
   void bytesAreOwedAndThenWaitedFor() {
-    QuotaTracker meter = new QuotaTracker(new RateLimits(OptionalLong.empty(), of(1024), of(2048)), time);
+    QuotaTracker meter =
+        new QuotaTracker(new RateLimits(OptionalLong.empty(), of(1024), of(2048)), time);
 
     assertThat(meter.received(3 * 1024)).isEqualTo(Duration.ofSeconds(2));
     assertThat(meter.request()).isGreaterThan(Duration.ofSeconds(1));

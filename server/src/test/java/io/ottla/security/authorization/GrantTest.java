@@ -74,7 +74,8 @@ class GrantTest {
 
   @Test
   void twoGrantsAreNotMixed() {
-    Permissions rights = Permissions.of(List.of(Grant.parse("consume:a@x"), Grant.parse("consume:b@y")));
+    Permissions rights =
+        Permissions.of(List.of(Grant.parse("consume:a@x"), Grant.parse("consume:b@y")));
 
     assertThat(rights.allow(Action.CONSUME, Optional.of("c1"), Optional.of("a"), Optional.of("y")))
         .isFalse();
@@ -92,7 +93,8 @@ class GrantTest {
   void everywhereMeansWithoutAnyPattern() {
     assertThat(Permissions.of(List.of(Grant.parse("describe:*"))).allowEverywhere(Action.DESCRIBE))
         .isTrue();
-    assertThat(Permissions.of(List.of(Grant.parse("describe:c1/*"))).allowEverywhere(Action.DESCRIBE))
+    assertThat(
+            Permissions.of(List.of(Grant.parse("describe:c1/*"))).allowEverywhere(Action.DESCRIBE))
         .isFalse();
     assertThat(Permissions.parse("produce:*").allowEverywhere(Action.PRODUCE)).isTrue();
     assertThat(Permissions.parse("produce:*").allowEverywhere(Action.DESCRIBE))

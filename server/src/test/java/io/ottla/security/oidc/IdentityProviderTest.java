@@ -37,7 +37,11 @@ import org.junit.jupiter.api.io.TempDir;
 class IdentityProviderTest {
   private static final String ISSUER = "https://id.example.org/realm";
   private static final Map<String, Permissions> RIGHTS =
-      Map.of("ops", Permissions.parse("operator"), "web", Permissions.parse("produce:orders describe:*"));
+      Map.of(
+          "ops",
+          Permissions.parse("operator"),
+          "web",
+          Permissions.parse("produce:orders describe:*"));
 
   @TempDir private Path directory;
 

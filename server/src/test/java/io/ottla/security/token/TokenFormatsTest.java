@@ -1,10 +1,10 @@
 package io.ottla.security.token;
 
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.scram.ScramMechanism;
 import io.ottla.security.scram.ScramVerifier;
-import io.ottla.platform.disk.SystemDisk;
 import io.ottla.testkit.Golden;
 import java.nio.file.Files;
 import java.nio.file.Path;

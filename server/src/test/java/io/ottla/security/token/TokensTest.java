@@ -3,12 +3,12 @@ package io.ottla.security.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authorization.Grant;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.authorization.Permissions.Role;
 import io.ottla.security.token.Tokens.Created;
-import io.ottla.platform.disk.SystemDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,13 +4,13 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.platform.time.GuardedClock.TimeSource;
 import io.ottla.service.consumer.ConsumerSettings;
 import io.ottla.service.consumer.Consumers;
 import io.ottla.service.consumer.DescribeConsumerGroups;
 import io.ottla.service.consumer.GroupDescription;
-import io.ottla.cluster.runtime.TestDeployment;
-import io.ottla.cluster.api.ServingCluster;
-import io.ottla.platform.time.GuardedClock.TimeSource;
 import io.ottla.state.group.model.GroupView;
 import io.ottla.state.group.model.Member;
 import io.ottla.state.group.model.MemberClient;

@@ -1,20 +1,18 @@
 package io.ottla.service.coordinator;
 
-import static io.ottla.service.coordinator.Consuming.texts;
 import static io.ottla.cluster.runtime.TestDeployment.refusal;
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.service.coordinator.Consuming.texts;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.service.admin.Topics;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.service.coordinator.Consuming.Poll;
-import io.ottla.service.fetch.FetchRequest;
-import io.ottla.service.fetch.FetchResult;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.admin.Topics;
 import io.ottla.service.consumer.offset.CommitRequest;
 import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
 import io.ottla.service.consumer.offset.CommitResult;
@@ -22,8 +20,10 @@ import io.ottla.service.consumer.offset.OffsetsRequest;
 import io.ottla.service.consumer.poll.PollEvents;
 import io.ottla.service.consumer.poll.PollEvents.PollRequest;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
+import io.ottla.service.coordinator.Consuming.Poll;
+import io.ottla.service.fetch.FetchRequest;
+import io.ottla.service.fetch.FetchResult;
 import io.ottla.service.fetch.reader.ReadLimits;
-import io.ottla.cluster.api.ServingCluster;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.StartFrom;
 import io.ottla.state.metadata.Names;
@@ -216,8 +216,10 @@ class ConsumeTest {
         .isEqualTo(ErrorCode.OFFSET_BEYOND_END);
     assertThat(refusal(commit(id, offset(0, 1), offset(2, 0))).code())
         .isEqualTo(ErrorCode.PARTITION_OUT_OF_RANGE);
-    assertThat(refusal(commit(id, offset(0, 1), offset(0, 2))).facts()).contains(new ErrorDetail.Index(1));
-    assertThat(refusal(commit(id, offset(0, -1))).facts()).contains(new ErrorDetail.Field("offset"));
+    assertThat(refusal(commit(id, offset(0, 1), offset(0, 2))).facts())
+        .contains(new ErrorDetail.Index(1));
+    assertThat(refusal(commit(id, offset(0, -1))).facts())
+        .contains(new ErrorDetail.Field("offset"));
     assertThat(it.committed(id, 0)).isEqualTo(-1);
     assertThat(value(commit(id, offset(0, 1))).committed())
         .containsExactly(new CommitResult.Committed(topic, 0, 1));
@@ -239,7 +241,8 @@ class ConsumeTest {
         await()
             .until(
                 () ->
-                    it.commits.commit(reset) instanceof ServiceResult.Ok<CommitResult>(CommitResult done)
+                    it.commits.commit(reset)
+                            instanceof ServiceResult.Ok<CommitResult>(CommitResult done)
                         ? done
                         : null,
                 done -> done != null);

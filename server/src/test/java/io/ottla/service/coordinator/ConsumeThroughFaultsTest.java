@@ -1,20 +1,20 @@
 package io.ottla.service.coordinator;
 
-import static io.ottla.service.coordinator.Consuming.texts;
 import static io.ottla.cluster.runtime.TestDeployment.refusal;
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.service.coordinator.Consuming.texts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.service.coordinator.Consuming.Poll;
 import io.ottla.service.consumer.offset.CommitRequest;
 import io.ottla.service.consumer.offset.CommitResult;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
-import io.ottla.cluster.api.ServingCluster;
+import io.ottla.service.coordinator.Consuming.Poll;
 import io.ottla.state.partition.DataCommand;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -95,7 +95,8 @@ class ConsumeThroughFaultsTest {
           .atMost(Duration.ofSeconds(20))
           .until(
               () -> {
-                if (it.tryPoll(Poll.as(id)) instanceof ServiceResult.Ok<PollResult>(PollResult result)) {
+                if (it.tryPoll(Poll.as(id))
+                    instanceof ServiceResult.Ok<PollResult>(PollResult result)) {
                   seen.addAll(texts(result));
                 }
                 return seen.size() >= 3;

@@ -3,10 +3,10 @@ package io.ottla.service.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.service.coordinator.CoordinatorBatch.DecidedRecords;
-import io.ottla.state.transaction.TransactionCommand.Promise;
 import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.GroupRecord;
 import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.transaction.TransactionCommand.Promise;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;

@@ -1,14 +1,16 @@
 package io.ottla.service.coordinator;
 
-import static io.ottla.service.coordinator.Consuming.texts;
 import static io.ottla.cluster.runtime.TestDeployment.refusal;
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.service.coordinator.Consuming.texts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.cluster.api.AuthorizationContext;
+import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.ConsumerDescription;
 import io.ottla.service.consumer.ConsumerMembership;
 import io.ottla.service.consumer.ConsumerSettings;
@@ -17,12 +19,10 @@ import io.ottla.service.consumer.DescribeConsumerGroups.Which;
 import io.ottla.service.consumer.GroupDescription;
 import io.ottla.service.consumer.GroupDescription.OwnedPartition;
 import io.ottla.service.consumer.GroupState;
-import io.ottla.service.coordinator.Consuming.Poll;
 import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
 import io.ottla.service.consumer.offset.SeekRequest;
 import io.ottla.service.consumer.offset.SeekResult;
-import io.ottla.cluster.api.AuthorizationContext;
-import io.ottla.cluster.api.ServingCluster;
+import io.ottla.service.coordinator.Consuming.Poll;
 import io.ottla.state.group.GroupRequest;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.StartFrom;
@@ -132,7 +132,9 @@ class MembersTest {
   @Test
   void aConsumerThatIsNoMemberIsForgottenToo() {
     long never =
-        value(ConsumerRegistration.register(cluster(), Optional.of(group), AuthorizationContext.UNLIMITED))
+        value(
+                ConsumerRegistration.register(
+                    cluster(), Optional.of(group), AuthorizationContext.UNLIMITED))
             .consumer()
             .id();
     long halfway = value(it.tryCreate(Optional.of(group), topic)).consumerId();

@@ -1,19 +1,19 @@
 package io.ottla.service.coordinator;
 
-import static io.ottla.service.coordinator.Consuming.texts;
 import static io.ottla.cluster.runtime.TestDeployment.refusal;
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.service.coordinator.Consuming.texts;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.service.consumer.ConsumerSettings;
 import io.ottla.service.consumer.Consumers;
-import io.ottla.service.coordinator.Consuming.Poll;
-import io.ottla.service.coordinator.FaultyDirectory.Fault;
-import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.service.consumer.poll.WaitingClient;
 import io.ottla.service.consumer.stream.EventStream;
+import io.ottla.service.coordinator.Consuming.Poll;
+import io.ottla.service.coordinator.FaultyDirectory.Fault;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.StartFrom;
 import java.io.IOException;

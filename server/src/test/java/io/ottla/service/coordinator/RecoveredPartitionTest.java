@@ -1,33 +1,33 @@
 package io.ottla.service.coordinator;
 
-import static io.ottla.service.coordinator.Consuming.texts;
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.service.coordinator.Consuming.texts;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.service.admin.Clusters;
-import io.ottla.service.admin.Clusters.StopMode;
-import io.ottla.service.coordinator.Consuming.Poll;
+import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.runtime.RecoverDeployment;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.service.admin.Clusters;
+import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.NamedPartition;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.Skipped;
+import io.ottla.service.coordinator.Consuming.Poll;
 import io.ottla.service.produce.AllocateProducerId;
-import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
-import io.ottla.cluster.api.DataGroup;
-import io.ottla.cluster.api.ServingCluster;
-import io.ottla.state.partition.DataEntryCodec;
-import io.ottla.state.partition.CommandResult;
 import io.ottla.service.transaction.TransactionCoordinators;
+import io.ottla.state.partition.CommandResult;
+import io.ottla.state.partition.DataEntryCodec;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.transaction.OpenTransactions.HeldOffsets;
 import io.ottla.state.transaction.TransactionCommand;
 import io.ottla.state.transaction.TransactionCommand.HoldOffsets;
 import io.ottla.state.transaction.TransactionCommand.TakeStep;
 import io.ottla.state.transaction.TransactionStep.Enter;
 import io.ottla.state.transaction.TransactionStep.JoinGroups;
-import io.ottla.platform.disk.SystemDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -175,7 +175,8 @@ class RecoveredPartitionTest {
 
   private static CommandResult applied(DataGroup group, TransactionCommand change) {
     return await()
-        .until(() -> group.submit(change), outcome -> !(outcome instanceof CommandResult.NotAppended));
+        .until(
+            () -> group.submit(change), outcome -> !(outcome instanceof CommandResult.NotAppended));
   }
 
   /** Polls until there is something to answer. */

@@ -1,21 +1,21 @@
 package io.ottla.service.coordinator;
 
-import static io.ottla.service.coordinator.Consuming.texts;
 import static io.ottla.cluster.runtime.TestDeployment.refusal;
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.service.coordinator.Consuming.texts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.service.consumer.DescribeConsumerGroups.Which;
-import io.ottla.service.coordinator.Consuming.Poll;
-import io.ottla.service.coordinator.FaultyDirectory.Fault;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.consumer.DescribeConsumerGroups.Which;
 import io.ottla.service.consumer.offset.CommitRequest;
 import io.ottla.service.consumer.offset.CommitResult;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.service.consumer.stream.EventStream;
+import io.ottla.service.coordinator.Consuming.Poll;
+import io.ottla.service.coordinator.FaultyDirectory.Fault;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

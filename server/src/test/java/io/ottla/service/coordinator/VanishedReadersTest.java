@@ -1,20 +1,20 @@
 package io.ottla.service.coordinator;
 
-import static io.ottla.service.coordinator.Consuming.texts;
 import static io.ottla.cluster.runtime.TestDeployment.refusal;
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.service.coordinator.Consuming.texts;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.service.consumer.DescribeConsumerGroups.Which;
 import io.ottla.service.consumer.GroupDescription;
-import io.ottla.service.coordinator.Consuming.Poll;
 import io.ottla.service.consumer.poll.PollEvents.PollRequest;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.service.consumer.stream.EventStream;
 import io.ottla.service.consumer.stream.EventStream.StreamPart;
 import io.ottla.service.consumer.stream.StreamReader;
+import io.ottla.service.coordinator.Consuming.Poll;
 import io.ottla.state.group.model.MemberClient;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -2,11 +2,11 @@ package io.ottla.service.monitoring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.service.monitoring.history.ClusterActivity;
 import io.ottla.service.monitoring.history.Flow;
 import io.ottla.service.monitoring.history.Interval;
-import io.ottla.cluster.runtime.TestDeployment;
-import io.ottla.platform.metrics.TopicTraffic;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;

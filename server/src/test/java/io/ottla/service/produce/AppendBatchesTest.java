@@ -7,14 +7,14 @@ import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.cluster.runtime.TestTime;
 import io.ottla.service.produce.AppendBatches.Batch;
 import io.ottla.service.produce.ProduceEvents.ProduceCounts;
-import io.ottla.state.partition.KafkaBatches;
+import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.CommandResult.Appended;
 import io.ottla.state.partition.CommandResult.NotAppended;
 import io.ottla.state.partition.CommandResult.Reason;
 import io.ottla.state.partition.CommandResult.Repeated;
+import io.ottla.state.partition.KafkaBatches;
 import io.ottla.storage.record.BatchValidationResult;
-import io.ottla.state.metadata.Topic;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -75,7 +75,8 @@ class AppendBatchesTest {
   }
 
   /** Sends as Kafka's producers do: again while the lead moves, as it does after a start. */
-  private CommandResult append(TestDeployment deployment, int epoch, int sequence, String... values) {
+  private CommandResult append(
+      TestDeployment deployment, int epoch, int sequence, String... values) {
     return Awaitility.await()
         .atMost(Duration.ofSeconds(60))
         .until(
@@ -85,7 +86,8 @@ class AppendBatchesTest {
                     && (reason == Reason.NO_LEADER || reason == Reason.TERM_CHANGED)));
   }
 
-  private CommandResult appendOnce(TestDeployment deployment, int epoch, int sequence, String... values)
+  private CommandResult appendOnce(
+      TestDeployment deployment, int epoch, int sequence, String... values)
       throws InterruptedException {
     Cluster cluster = deployment.deployment().all().getFirst();
     AppendBatches use = new AppendBatches(deployment.deployment(), counts);

@@ -1,9 +1,9 @@
 package io.ottla.service.search;
 
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.state.partition.OffsetLookup;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
-import io.ottla.platform.disk.SystemDisk;
 import io.ottla.storage.log.LogConfig;
 import io.ottla.storage.log.PartitionLog;
 import io.ottla.storage.segment.BatchPosition;

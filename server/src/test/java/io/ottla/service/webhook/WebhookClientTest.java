@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.security.tls.CertifiedKey;
 import io.ottla.service.webhook.WebhookClient.TargetAnswer;
-import io.ottla.platform.disk.SystemDisk;
 import io.ottla.state.metadata.Webhook;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -182,7 +182,8 @@ class ClassicGroupsTest {
 
     assertThat(generation()).isGreaterThan(generation);
     assertThat(world.committed(0)).isEqualTo(7);
-    assertThat(refusal(join("", Optional.of("a")))).isEqualTo(ClassicGroupError.INCONSISTENT_PROTOCOL);
+    assertThat(refusal(join("", Optional.of("a"))))
+        .isEqualTo(ClassicGroupError.INCONSISTENT_PROTOCOL);
     world.now(own().leave(new GroupRequest.Leave(GROUP, "7"), world));
     generation = generation();
     assertThat(alone("a").generation()).isGreaterThan(generation);

@@ -66,7 +66,8 @@ class ConsumerGroupsTest {
     assertThat(all).contains(U0);
     owns("a", first.epoch(), all);
 
-    ConsumerHeartbeatResult less = beat("a", first.epoch(), Optional.of(List.of("t")), Optional.empty());
+    ConsumerHeartbeatResult less =
+        beat("a", first.epoch(), Optional.of(List.of("t")), Optional.empty());
     assertThat(less.assigned().orElseThrow()).doesNotContain(U0);
     ConsumerHeartbeatResult second = joins("b", "u");
     assertThat(second.assigned().orElseThrow()).isEmpty();
@@ -83,7 +84,8 @@ class ConsumerGroupsTest {
     ConsumerHeartbeatResult first = joins("a", "u");
     assertThat(first.assigned()).contains(Set.of(U0));
     // It takes the partition slowly, and leaves the topic meanwhile.
-    ConsumerHeartbeatResult less = beat("a", first.epoch(), Optional.of(List.of("t")), Optional.empty());
+    ConsumerHeartbeatResult less =
+        beat("a", first.epoch(), Optional.of(List.of("t")), Optional.empty());
     ConsumerHeartbeatResult second = joins("b", "u");
 
     beat("a", less.epoch());
@@ -152,7 +154,8 @@ class ConsumerGroupsTest {
   }
 
   /** The heartbeat that follows an error or a missing answer. */
-  private ConsumerHeartbeatResult saysAllAgain(String member, int epoch, Set<TopicPartition> owned) {
+  private ConsumerHeartbeatResult saysAllAgain(
+      String member, int epoch, Set<TopicPartition> owned) {
     return beat(member, epoch, Optional.of(List.of("t")), Optional.of(owned));
   }
 
@@ -189,7 +192,8 @@ class ConsumerGroupsTest {
     assertThat(beat("c", third.epoch()).assigned().orElse(Set.of())).hasSize(2);
   }
 
-  private ClassicReply<ConsumerHeartbeatResult> beat(int epoch, Optional<String> pattern, Matches matches) {
+  private ClassicReply<ConsumerHeartbeatResult> beat(
+      int epoch, Optional<String> pattern, Matches matches) {
     var metadata = new ConsumerMetadata("a", "h", Optional.empty(), 600_000, false);
     Optional<List<String>> names = Optional.of(List.of("t")).filter(_ -> epoch == 0);
     var request =

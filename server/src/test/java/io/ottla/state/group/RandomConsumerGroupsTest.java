@@ -170,7 +170,8 @@ class RandomConsumerGroupsTest {
       reset();
     }
 
-    private ClassicReply<ConsumerHeartbeatResult> request(int asked, Optional<Set<TopicPartition>> reported) {
+    private ClassicReply<ConsumerHeartbeatResult> request(
+        int asked, Optional<Set<TopicPartition>> reported) {
       var metadata = new ConsumerMetadata(name, "h", instance, 600_000, false);
       boolean isFull = asked == ConsumerRequest.JOINS || sent.isEmpty();
       var request =
@@ -247,7 +248,8 @@ class RandomConsumerGroupsTest {
     private void noteWhatIsHidden(ClassicReply<ConsumerHeartbeatResult> reply) {
       boolean looksFinished = owned.equals(told);
       boolean isRepeated = sent.isEmpty() || toldTerm != run.world.term;
-      if (reply instanceof ClassicReply.Ready<ConsumerHeartbeatResult>(ConsumerHeartbeatResult place)) {
+      if (reply
+          instanceof ClassicReply.Ready<ConsumerHeartbeatResult>(ConsumerHeartbeatResult place)) {
         told = place.assigned().orElse(told);
         toldTerm = run.world.term;
       }

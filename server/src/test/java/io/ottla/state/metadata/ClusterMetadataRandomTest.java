@@ -2,8 +2,8 @@ package io.ottla.state.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.storage.record.Compression;
 import io.ottla.replication.api.Entry;
+import io.ottla.storage.record.Compression;
 import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -2,10 +2,10 @@ package io.ottla.state.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.storage.record.Compression;
+import io.ottla.replication.api.Entry;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.metadata.Queue.QueueSource;
-import io.ottla.replication.api.Entry;
+import io.ottla.storage.record.Compression;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
 import java.util.List;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.storage.record.Compression;
 import io.ottla.replication.api.Entry;
+import io.ottla.storage.record.Compression;
 import io.ottla.testkit.Effort;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -3,11 +3,6 @@ package io.ottla.state.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.state.producer.DedupToken;
-import io.ottla.state.producer.CorruptEntryException;
-import io.ottla.state.producer.SequenceDedupToken;
-import io.ottla.state.producer.SequenceDedupToken.Mark;
-import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.partition.DataCommand.AlterPartition;
 import io.ottla.state.partition.DataCommand.Append;
 import io.ottla.state.partition.DataCommand.AppendAt;
@@ -19,6 +14,11 @@ import io.ottla.state.partition.DataCommand.ForgetKafkaProducers;
 import io.ottla.state.partition.DataCommand.RestorePartition;
 import io.ottla.state.partition.DataCommand.ShortenProducers;
 import io.ottla.state.partition.DataCommand.TrimFront;
+import io.ottla.state.producer.CorruptEntryException;
+import io.ottla.state.producer.DedupToken;
+import io.ottla.state.producer.SequenceDedupToken;
+import io.ottla.state.producer.SequenceDedupToken.Mark;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.storage.log.Compaction;
 import io.ottla.storage.log.KeptOffsets;
 import io.ottla.storage.record.Compression;
@@ -133,7 +133,8 @@ class DataEntryCodecTest {
     ByteBuffer shorter = entry.duplicate().limit(entry.limit() - 1);
 
     for (ByteBuffer bad : List.of(newer, longer, shorter, ByteBuffer.allocate(0))) {
-      assertThatThrownBy(() -> DataEntryCodec.decode(bad)).isInstanceOf(CorruptEntryException.class);
+      assertThatThrownBy(() -> DataEntryCodec.decode(bad))
+          .isInstanceOf(CorruptEntryException.class);
     }
   }
 

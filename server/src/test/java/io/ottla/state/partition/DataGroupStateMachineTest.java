@@ -3,28 +3,28 @@ package io.ottla.state.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.ReplicatedState.Capture;
+import io.ottla.replication.api.ReplicatedState.LostReplicaException;
+import io.ottla.state.group.model.CommittedOffset;
+import io.ottla.state.group.model.GroupRecord;
+import io.ottla.state.group.model.GroupRecordJson;
+import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.metadata.CleanupPolicy;
+import io.ottla.state.metadata.Names;
+import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.partition.DataCommand.AlterPartition;
 import io.ottla.state.partition.DataCommand.Append;
 import io.ottla.state.partition.DataCommand.Compact;
 import io.ottla.state.partition.DataCommand.CreatePartition;
 import io.ottla.state.partition.DataCommand.DropPartition;
 import io.ottla.state.partition.DataCommand.TrimFront;
-import io.ottla.platform.disk.SystemDisk;
-import io.ottla.state.group.model.CommittedOffset;
-import io.ottla.state.group.model.GroupRecord;
-import io.ottla.state.group.model.GroupRecordJson;
-import io.ottla.state.group.model.TopicPartition;
 import io.ottla.storage.log.Compaction;
 import io.ottla.storage.log.KeptOffsets;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.segment.OpenFiles;
-import io.ottla.state.metadata.CleanupPolicy;
-import io.ottla.state.metadata.Names;
-import io.ottla.state.metadata.TopicConfig;
-import io.ottla.replication.api.Entry;
-import io.ottla.replication.api.ReplicatedState.Capture;
-import io.ottla.replication.api.ReplicatedState.LostReplicaException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -106,7 +106,9 @@ class DataGroupStateMachineTest {
 
     assertThat(results)
         .containsExactly(
-            CommandResult.NO_SUCH_PARTITION, new CommandResult.Appended(0), new CommandResult.Appended(2));
+            CommandResult.NO_SUCH_PARTITION,
+            new CommandResult.Appended(0),
+            new CommandResult.Appended(2));
     assertThat(heard).containsExactly("0 to 0", "0 to 2", "0 to 3");
   }
 
@@ -122,7 +124,10 @@ class DataGroupStateMachineTest {
             append(LIKED, 0, "a"));
 
     assertThat(results)
-        .containsExactly(CommandResult.INVALID_BATCH, CommandResult.INVALID_BATCH, new CommandResult.Appended(0));
+        .containsExactly(
+            CommandResult.INVALID_BATCH,
+            CommandResult.INVALID_BATCH,
+            new CommandResult.Appended(0));
   }
 
   @Test

@@ -2,14 +2,14 @@ package io.ottla.state.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.replication.api.Entry;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.state.producer.ProducerMemory;
-import io.ottla.platform.disk.ForgetfulDisk;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
 import io.ottla.storage.segment.OpenFiles;
-import io.ottla.replication.api.Entry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -199,7 +199,8 @@ class ExactlyOnceTest {
       return switch (result) {
         case CommandResult.Appended _ -> true;
         case CommandResult _
-            when result instanceof CommandResult.Repeated || result.equals(CommandResult.APPENDED_BEFORE) -> {
+            when result instanceof CommandResult.Repeated
+                || result.equals(CommandResult.APPENDED_BEFORE) -> {
           repeated++;
           yield true;
         }

@@ -3,15 +3,15 @@ package io.ottla.state.partition;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.state.partition.DataCommand.Append;
-import io.ottla.state.partition.DataCommand.CreatePartition;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.ReplicatedState.Capture;
+import io.ottla.state.partition.DataCommand.Append;
+import io.ottla.state.partition.DataCommand.CreatePartition;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.segment.OpenFiles;
-import io.ottla.replication.api.Entry;
-import io.ottla.replication.api.ReplicatedState.Capture;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -145,10 +145,11 @@ class PartitionMetadataTest {
     return PartitionDirectories.open(disk, BROKER);
   }
 
-  private DataGroupStateMachine open(int group, PartitionDirectories directories, Optional<byte[]> from)
-      throws IOException {
+  private DataGroupStateMachine open(
+      int group, PartitionDirectories directories, Optional<byte[]> from) throws IOException {
     DataGroupStateMachine store =
-        new DataGroupStateMachine(group, disk, directories, new OpenFiles(10), PartitionListener.NONE);
+        new DataGroupStateMachine(
+            group, disk, directories, new OpenFiles(10), PartitionListener.NONE);
     store.restore(from);
     return store;
   }

@@ -2,19 +2,19 @@ package io.ottla.state.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.ReplicatedState.Capture;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.producer.SequenceProgress;
-import io.ottla.platform.disk.ForgetfulDisk;
 import io.ottla.storage.log.Compaction;
 import io.ottla.storage.log.KeptOffsets;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.segment.OpenFiles;
 import io.ottla.storage.segment.SegmentSummary;
-import io.ottla.replication.api.Entry;
-import io.ottla.replication.api.ReplicatedState.Capture;
 import io.ottla.testkit.Effort;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -3,10 +3,10 @@ package io.ottla.state.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.memory.MemoryBudget;
+import io.ottla.state.producer.ProducerMemory;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
-import io.ottla.state.producer.ProducerMemory;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -42,7 +42,8 @@ class ProducerMemoryTest {
   private static void appendOne(PartitionProducers partition, long producer, long sequence) {
     Mark after = new Mark(0, sequence * 31);
     long nowMs = 1_800_000_000_000L + sequence;
-    var claim = new SequenceDedupToken(ProducerKey.ofHttp(producer), sequence, Mark.START, after, nowMs);
+    var claim =
+        new SequenceDedupToken(ProducerKey.ofHttp(producer), sequence, Mark.START, after, nowMs);
     partition.appended(claim, producer * 5 + sequence, 1, nowMs);
   }
 }

@@ -1,10 +1,10 @@
 package io.ottla.state.partition;
 
-import io.ottla.state.producer.ProducerMemory;
 import io.ottla.platform.disk.ForgetfulDisk;
-import io.ottla.storage.segment.OpenFiles;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.GroupSpec;
+import io.ottla.state.producer.ProducerMemory;
+import io.ottla.storage.segment.OpenFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -2,19 +2,19 @@ package io.ottla.state.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.state.producer.DedupToken;
-import io.ottla.state.producer.SequenceDedupToken;
-import io.ottla.state.producer.SequenceDedupToken.Mark;
-import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
-import io.ottla.state.producer.ProducerMemory;
+import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.replication.api.Entry;
 import io.ottla.state.partition.DataCommand.Append;
 import io.ottla.state.partition.DataCommand.CreatePartition;
 import io.ottla.state.partition.DataCommand.ShortenProducers;
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.state.producer.DedupToken;
+import io.ottla.state.producer.ProducerMemory;
+import io.ottla.state.producer.SequenceDedupToken;
+import io.ottla.state.producer.SequenceDedupToken.Mark;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.segment.OpenFiles;
-import io.ottla.replication.api.Entry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -119,7 +119,8 @@ class StoreCheckpointTest {
     store.close();
   }
 
-  private DataGroupStateMachine open(String broker, Optional<byte[]> checkpoint) throws IOException {
+  private DataGroupStateMachine open(String broker, Optional<byte[]> checkpoint)
+      throws IOException {
     return open(broker, checkpoint, memory);
   }
 

@@ -3,13 +3,9 @@ package io.ottla.state.partition;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.state.producer.DedupToken;
-import io.ottla.state.producer.IdDedupToken;
-import io.ottla.state.producer.IdWindow;
-import io.ottla.state.producer.SequenceDedupToken;
-import io.ottla.state.producer.SequenceDedupToken.Mark;
-import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
-import io.ottla.state.producer.ProducerMemory;
+import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.replication.api.Entry;
+import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.partition.DataCommand.AlterPartition;
 import io.ottla.state.partition.DataCommand.Append;
 import io.ottla.state.partition.DataCommand.AppendAt;
@@ -22,23 +18,13 @@ import io.ottla.state.partition.DataCommand.OfTransaction;
 import io.ottla.state.partition.DataCommand.RestorePartition;
 import io.ottla.state.partition.DataCommand.ShortenProducers;
 import io.ottla.state.partition.DataCommand.TrimFront;
-import io.ottla.state.transaction.OpenTransactions.HeldOffsets;
-import io.ottla.state.transaction.TransactionOutbox.OwedPart;
-import io.ottla.state.transaction.TransactionOutbox.PartNumber;
-import io.ottla.state.transaction.TransactionOutbox.PromisedPart;
-import io.ottla.state.transaction.TransactionCommand.ForgetIdle;
-import io.ottla.state.transaction.TransactionCommand.HoldOffsets;
-import io.ottla.state.transaction.TransactionCommand.KeepParts;
-import io.ottla.state.transaction.TransactionCommand.PartsKept;
-import io.ottla.state.transaction.TransactionCommand.PauseCommits;
-import io.ottla.state.transaction.TransactionCommand.Promise;
-import io.ottla.state.transaction.TransactionCommand.TakeStep;
-import io.ottla.state.transaction.TransactionStep;
-import io.ottla.state.transaction.TransactionStep.Enter;
-import io.ottla.state.transaction.TransactionStep.Finish;
-import io.ottla.state.transaction.TransactionStep.ForceAbort;
-import io.ottla.state.transaction.TransactionStep.JoinGroups;
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.state.producer.DedupToken;
+import io.ottla.state.producer.IdDedupToken;
+import io.ottla.state.producer.IdWindow;
+import io.ottla.state.producer.ProducerMemory;
+import io.ottla.state.producer.SequenceDedupToken;
+import io.ottla.state.producer.SequenceDedupToken.Mark;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.QueueRules;
@@ -46,14 +32,28 @@ import io.ottla.state.queue.QueueCommand.Verdict;
 import io.ottla.state.queue.QueueCommand.Work;
 import io.ottla.state.queue.QueueTable.Delay;
 import io.ottla.state.queue.QueueTable.QueueKey;
-import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.transaction.OpenTransactions.HeldOffsets;
+import io.ottla.state.transaction.TransactionCommand.ForgetIdle;
+import io.ottla.state.transaction.TransactionCommand.HoldOffsets;
+import io.ottla.state.transaction.TransactionCommand.KeepParts;
+import io.ottla.state.transaction.TransactionCommand.PartsKept;
+import io.ottla.state.transaction.TransactionCommand.PauseCommits;
+import io.ottla.state.transaction.TransactionCommand.Promise;
+import io.ottla.state.transaction.TransactionCommand.TakeStep;
+import io.ottla.state.transaction.TransactionOutbox.OwedPart;
+import io.ottla.state.transaction.TransactionOutbox.PartNumber;
+import io.ottla.state.transaction.TransactionOutbox.PromisedPart;
+import io.ottla.state.transaction.TransactionStep;
+import io.ottla.state.transaction.TransactionStep.Enter;
+import io.ottla.state.transaction.TransactionStep.Finish;
+import io.ottla.state.transaction.TransactionStep.ForceAbort;
+import io.ottla.state.transaction.TransactionStep.JoinGroups;
 import io.ottla.storage.log.Compaction;
 import io.ottla.storage.log.KeptOffsets;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.segment.OpenFiles;
-import io.ottla.replication.api.Entry;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -92,10 +92,14 @@ class StoreFormatsTest {
     return List.of(
         new CreatePartition(ORDERS, "orders", 0, RETAINED),
         new Append(ORDERS, 0, batch("plain", text("1")), Optional.empty()),
-        new Append(ORDERS, 0, KafkaBatches.batch(8, 0, 0, "a"), Optional.of(new DedupToken.OfBatch())),
+        new Append(
+            ORDERS, 0, KafkaBatches.batch(8, 0, 0, "a"), Optional.of(new DedupToken.OfBatch())),
         new ForgetKafkaProducers(Long.MAX_VALUE),
         new Append(
-            ORDERS, 0, KafkaBatches.batch(9, 1, 0, "b", "c"), Optional.of(new DedupToken.OfBatch(true))),
+            ORDERS,
+            0,
+            KafkaBatches.batch(9, 1, 0, "b", "c"),
+            Optional.of(new DedupToken.OfBatch(true))),
         new Append(ORDERS, 0, batch("indexed", ByteBuffer.allocate(4096)), claim(3, 0)),
         new Append(ORDERS, 0, batch("claimed", text("2")), claim(3, 1)),
         new Append(ORDERS, 0, batch("claimed", text("3")), claim(3, 2)),

@@ -2,12 +2,12 @@ package io.ottla.state.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.replication.api.Entry;
 import io.ottla.state.producer.IdDedupToken;
 import io.ottla.state.producer.IdDedupToken.Fingerprint;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
-import io.ottla.replication.api.Entry;
 import io.ottla.testkit.Effort;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -2,12 +2,12 @@ package io.ottla.state.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.replication.api.Entry;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceProgress;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
-import io.ottla.replication.api.Entry;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

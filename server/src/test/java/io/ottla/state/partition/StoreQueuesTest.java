@@ -2,16 +2,16 @@ package io.ottla.state.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.replication.api.Entry;
+import io.ottla.state.queue.DeliveryRange;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueCommand.Verdict;
 import io.ottla.state.queue.QueueTable.Delay;
 import io.ottla.state.queue.QueueTable.QueueKey;
-import io.ottla.state.queue.DeliveryRange;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
-import io.ottla.replication.api.Entry;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -57,7 +57,8 @@ class StoreQueuesTest {
               .get(random.nextInt(4));
       var acks =
           held.stream().map(run -> new Ack(verdict, run.lease(), run.first(), run.end())).toList();
-      var work = new QueueCommand.Work(new QueueRules(1000, 3, false, 10_000), step, 3, false, acks);
+      var work =
+          new QueueCommand.Work(new QueueRules(1000, 3, false, 10_000), step, 3, false, acks);
       held = ((CommandResult.Worked) apply(new DataCommand.OfQueue(KEY, work))).result().given();
       given += held.size();
     }

@@ -3,25 +3,26 @@ package io.ottla.state.partition;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.replication.api.Entry;
+import io.ottla.state.partition.DataCommand.OfTransaction;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
-import io.ottla.state.partition.DataCommand.OfTransaction;
-import io.ottla.state.transaction.TransactionOutbox;
-import io.ottla.state.transaction.TransactionOutbox.PartNumber;
-import io.ottla.state.transaction.TransactionOutbox.PromisedPart;
 import io.ottla.state.transaction.TransactionCommand;
 import io.ottla.state.transaction.TransactionCommand.KeepParts;
 import io.ottla.state.transaction.TransactionCommand.PartsKept;
 import io.ottla.state.transaction.TransactionCommand.Promise;
 import io.ottla.state.transaction.TransactionCommand.TakeStep;
+import io.ottla.state.transaction.TransactionOutbox;
+import io.ottla.state.transaction.TransactionOutbox.PartNumber;
+import io.ottla.state.transaction.TransactionOutbox.PromisedPart;
+import io.ottla.state.transaction.TransactionResult;
 import io.ottla.state.transaction.TransactionStep;
 import io.ottla.state.transaction.TransactionStep.Enter;
 import io.ottla.state.transaction.TransactionStep.Finish;
 import io.ottla.state.transaction.TransactionStep.JoinGroups;
 import io.ottla.state.transaction.TransactionTable;
-import io.ottla.state.transaction.TransactionResult;
 import io.ottla.state.transaction.TransactionalId;
 import io.ottla.state.transaction.TransactionalId.TransactionPhase;
 import io.ottla.storage.log.Compaction;
@@ -29,7 +30,6 @@ import io.ottla.storage.log.KeptOffsets;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
-import io.ottla.replication.api.Entry;
 import io.ottla.testkit.Effort;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -103,7 +103,8 @@ class StoreTransactionsTest {
 
     TransactionResult step(TransactionStep step) throws IOException {
       var ruled =
-          (CommandResult.Ruled) groups.get(1).change(new TakeStep(name, step, OptionalLong.of(nowMs)));
+          (CommandResult.Ruled)
+              groups.get(1).change(new TakeStep(name, step, OptionalLong.of(nowMs)));
       id = ruled.id().orElseThrow();
       return ruled.verdict();
     }
@@ -132,8 +133,7 @@ class StoreTransactionsTest {
           .isEqualTo(TransactionResult.DONE);
       wire.add(
           () ->
-              assertThat(step(finish))
-                  .isIn(TransactionResult.REPEATED, TransactionResult.FENCED));
+              assertThat(step(finish)).isIn(TransactionResult.REPEATED, TransactionResult.FENCED));
       committed.addAll(commits ? written : List.of());
       written.clear();
       sequences.clear();
@@ -280,7 +280,8 @@ class StoreTransactionsTest {
     var promise =
         new Promise(
             Optional.of(
-                new SequenceDedupToken(ProducerKey.ofHttp(1), values, Mark.START, new Mark(0, 1), 0)),
+                new SequenceDedupToken(
+                    ProducerKey.ofHttp(1), values, Mark.START, new Mark(0, 1), 0)),
             parts);
     wire.add(() -> groups.get(home).change(promise));
     wire.getLast().arrive();

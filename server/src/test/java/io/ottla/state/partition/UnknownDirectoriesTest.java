@@ -4,16 +4,16 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.platform.disk.Disk;
+import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.ReplicatedState.Capture;
 import io.ottla.state.partition.DataCommand.Append;
 import io.ottla.state.partition.DataCommand.CreatePartition;
 import io.ottla.state.partition.DataCommand.DropPartition;
-import io.ottla.platform.disk.Disk;
-import io.ottla.platform.disk.ForgetfulDisk;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.segment.OpenFiles;
-import io.ottla.replication.api.Entry;
-import io.ottla.replication.api.ReplicatedState.Capture;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -143,7 +143,8 @@ class UnknownDirectoriesTest {
     assertThat(directories.claim(metadata)).isEqualTo("liked-0");
   }
 
-  private void assertHolds(DataGroupStateMachine store, UUID topicId, byte[] segment) throws IOException {
+  private void assertHolds(DataGroupStateMachine store, UUID topicId, byte[] segment)
+      throws IOException {
     PartitionReplica replica = store.partition(topicId, 0).orElseThrow();
     assertThat(replica.repair().knownDamage()).isEmpty();
     assertThat(disk.readAll(TOPICS.resolve(replica.directoryName()).resolve(SEGMENT)))
@@ -181,10 +182,11 @@ class UnknownDirectoriesTest {
     return PartitionDirectories.open(disk, BROKER);
   }
 
-  private DataGroupStateMachine open(int group, PartitionDirectories directories, Optional<byte[]> from)
-      throws IOException {
+  private DataGroupStateMachine open(
+      int group, PartitionDirectories directories, Optional<byte[]> from) throws IOException {
     DataGroupStateMachine store =
-        new DataGroupStateMachine(group, disk, directories, new OpenFiles(10), PartitionListener.NONE);
+        new DataGroupStateMachine(
+            group, disk, directories, new OpenFiles(10), PartitionListener.NONE);
     store.restore(from);
     return store;
   }

@@ -27,7 +27,8 @@ class KafkaProducerStatesTest {
 
   private final ProducerMemory memory = ProducerMemory.unlimited();
   private final ProducerMemory.StoreMemory share = memory.open();
-  private KafkaProducerStates producers = new KafkaProducerStates(KafkaProducerStates.Snapshot.EMPTY, share);
+  private KafkaProducerStates producers =
+      new KafkaProducerStates(KafkaProducerStates.Snapshot.EMPTY, share);
   private final ForgottenProducers forgotten = new ForgottenProducers();
   private long offset;
 
@@ -263,7 +264,8 @@ class KafkaProducerStatesTest {
     assertThat(memory.heldBytes()).as(hint).isZero();
     producers =
         new KafkaProducerStates(
-            KafkaProducerStates.Snapshot.readFrom(new DataInputStream(new ByteArrayInputStream(saved))),
+            KafkaProducerStates.Snapshot.readFrom(
+                new DataInputStream(new ByteArrayInputStream(saved))),
             share);
     assertThat(memory.heldBytes()).as(hint).isEqualTo(held);
     assertThat(bytes(producers.snapshot())).as(hint).isEqualTo(saved);

@@ -84,8 +84,7 @@ class QueueStateTest {
           """)
   void theModelConvictsASeededBug(
       String invariant, String right, String wrong, @TempDir Path directory) throws Exception {
-    String source =
-        Files.readString(Path.of("src/main/java/io/ottla/state/queue/QueueState.java"));
+    String source = Files.readString(Path.of("src/main/java/io/ottla/state/queue/QueueState.java"));
     assertThat(source).containsOnlyOnce(right);
     Path file =
         Files.writeString(

@@ -16,7 +16,8 @@ class JavaExampleTest {
   @Test
   void thePageShowsCodeThatCompiles() throws IOException {
     Path root = Path.of("../..");
-    Path quoted = root.resolve("qa/system-tests/src/test/java/io/ottla/system/client/ClientGuide.java");
+    Path quoted =
+        root.resolve("qa/system-tests/src/test/java/io/ottla/system/client/ClientGuide.java");
     Pattern blocks =
         Pattern.compile("(?s)// docs/java.md: [\\w ]+\\n(.*?)\\n\\s*// docs/java.md: end");
 

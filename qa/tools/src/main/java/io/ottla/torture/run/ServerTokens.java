@@ -1,12 +1,12 @@
 package io.ottla.torture.run;
 
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.authorization.Permissions.Role;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.TokenRefusedException;
 import io.ottla.security.token.Tokens;
-import io.ottla.platform.disk.SystemDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;

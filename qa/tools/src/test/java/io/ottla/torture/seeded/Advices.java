@@ -1,13 +1,13 @@
 package io.ottla.torture.seeded;
 
+import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
-import io.ottla.state.partition.CommandResult;
 import io.ottla.state.group.cursor.Cursor;
 import io.ottla.state.group.model.GroupTable;
+import io.ottla.state.partition.CommandResult;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.StoredRecord;
 import io.ottla.storage.segment.ReadResult;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
 import java.io.IOException;
 import java.net.SocketException;
 import java.nio.ByteBuffer;

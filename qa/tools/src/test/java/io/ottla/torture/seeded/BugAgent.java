@@ -53,21 +53,36 @@ public final class BugAgent {
   static void install(SeededBug bug, Instrumentation in) {
     ElementMatcher<MethodDescription> append = named("append").and(takesArguments(3));
     switch (bug) {
-      case BATCH_DROPPED -> put(in, "io.ottla.storage.log.PartitionLog", append, Advices.DropBatch.class);
+      case BATCH_DROPPED ->
+          put(in, "io.ottla.storage.log.PartitionLog", append, Advices.DropBatch.class);
       case BATCH_DROPPED_ON_ONE_REPLICA ->
           put(in, "io.ottla.storage.log.PartitionLog", append, Advices.DropBatchOnOneReplica.class);
-      case WRONG_OFFSET_TOLD -> put(in, "io.ottla.storage.log.PartitionLog", append, Advices.WrongOffset.class);
-      case BATCH_APPENDED_TWICE -> put(in, "io.ottla.storage.log.PartitionLog", append, Advices.AppendTwice.class);
+      case WRONG_OFFSET_TOLD ->
+          put(in, "io.ottla.storage.log.PartitionLog", append, Advices.WrongOffset.class);
+      case BATCH_APPENDED_TWICE ->
+          put(in, "io.ottla.storage.log.PartitionLog", append, Advices.AppendTwice.class);
       case SEQUENCE_NOT_CHECKED ->
-          put(in, "io.ottla.state.partition.PartitionProducers", named("refusal"), Advices.NeverRefuse.class);
+          put(
+              in,
+              "io.ottla.state.partition.PartitionProducers",
+              named("refusal"),
+              Advices.NeverRefuse.class);
       case BYTE_FLIPPED_AND_CHECKSUM_SKIPPED -> {
         put(in, "io.ottla.storage.record.BatchPatch", named("patched"), Advices.Flip.class);
         put(in, "io.ottla.storage.record.RecordBatch", named("verifyChecksum"), Advices.Skip.class);
       }
       case STALE_READ ->
-          put(in, "io.ottla.storage.log.LogReader", named("read").and(takesArguments(3)), Advices.Stale.class);
+          put(
+              in,
+              "io.ottla.storage.log.LogReader",
+              named("read").and(takesArguments(3)),
+              Advices.Stale.class);
       case APPENDED_TOLD_AS_NOT_APPENDED ->
-          put(in, "io.ottla.cluster.append.PendingAppend", named("applied"), Advices.NotAppended.class);
+          put(
+              in,
+              "io.ottla.cluster.append.PendingAppend",
+              named("applied"),
+              Advices.NotAppended.class);
       case FAILURE_TOLD_AS_APPENDED ->
           put(
               in,
@@ -81,7 +96,11 @@ public final class BugAgent {
               named("apply").and(takesArguments(1)),
               Advices.WithoutCommits.class);
       case COMMIT_LOWERED ->
-          put(in, "io.ottla.state.group.model.CommittedOffset", named("of"), Advices.LowerCommit.class);
+          put(
+              in,
+              "io.ottla.state.group.model.CommittedOffset",
+              named("of"),
+              Advices.LowerCommit.class);
       case COMMIT_OF_AN_OLD_GENERATION ->
           put(in, "io.ottla.state.group.Commits", named("cursor"), Advices.CommitAnyway.class);
       default -> installForReaders(bug, in);
@@ -93,7 +112,11 @@ public final class BugAgent {
     String decoded = "io.ottla.service.fetch.reader.DecodedBatch";
     switch (bug) {
       case TWO_OWNERS ->
-          put(in, "io.ottla.service.consumer.poll.PollResponses", named("names"), Advices.PartitionZero.class);
+          put(
+              in,
+              "io.ottla.service.consumer.poll.PollResponses",
+              named("names"),
+              Advices.PartitionZero.class);
       case EVENT_SKIPPED -> put(in, decoded, isConstructor(), Advices.WithoutOne.class);
       case EVENT_SHOWN_TWICE -> put(in, decoded, isConstructor(), Advices.OneTwice.class);
       case HEADERS_LOST -> put(in, record, named("headers"), Advices.NoHeaders.class);
@@ -134,7 +157,11 @@ public final class BugAgent {
       case CALL_REPEATED ->
           put(in, "io.ottla.replication.rpc.PeerClient", named("call"), Advices.Repeat.class);
       case PROMISE_FORGOTTEN ->
-          put(in, "io.ottla.state.transaction.TransactionOutbox", named("keeps"), Advices.Yes.class);
+          put(
+              in,
+              "io.ottla.state.transaction.TransactionOutbox",
+              named("keeps"),
+              Advices.Yes.class);
       case FENCE_IGNORED ->
           put(
               in,
@@ -142,7 +169,11 @@ public final class BugAgent {
               named("judge"),
               Advices.NoFence.class);
       case GATE_REMOVED ->
-          put(in, "io.ottla.replication.transport.AppendGate", named("enter"), Advices.SkipAndSay.class);
+          put(
+              in,
+              "io.ottla.replication.transport.AppendGate",
+              named("enter"),
+              Advices.SkipAndSay.class);
       case ACKED_BEFORE_FORCED ->
           put(
               in,
@@ -158,15 +189,27 @@ public final class BugAgent {
       case REPLACED_NODE_HEARD ->
           put(in, "io.ottla.replication.rpc.PeerServer", named("end"), Advices.SkipAndSay.class);
       case REPLACEMENT_NOT_FORCED ->
-          put(in, "io.ottla.platform.disk.Disk", named("writeDurably"), Advices.WriteUnforced.class);
+          put(
+              in,
+              "io.ottla.platform.disk.Disk",
+              named("writeDurably"),
+              Advices.WriteUnforced.class);
       default -> throw new IllegalArgumentException(bug.toString());
     }
   }
 
   /** As if nobody compared what a replica has with what was acked, and no checkpoint saved it. */
   private static void believeWhatIsLeft(Instrumentation in) {
-    put(in, "io.ottla.replication.ReplicaValidator", named("lossByNotes"), Advices.NothingLost.class);
-    put(in, "io.ottla.replication.transport.VoteGuard", named("refusal"), Advices.NothingLost.class);
+    put(
+        in,
+        "io.ottla.replication.ReplicaValidator",
+        named("lossByNotes"),
+        Advices.NothingLost.class);
+    put(
+        in,
+        "io.ottla.replication.transport.VoteGuard",
+        named("refusal"),
+        Advices.NothingLost.class);
     put(in, "io.ottla.replication.ReplicaCheckpoints", named("takeIfDue"), Advices.Skip.class);
   }
 

@@ -1,13 +1,13 @@
 package io.ottla.torture.seeded;
 
-import io.ottla.service.consumer.poll.PollEvents.PollResult;
-import io.ottla.state.partition.CommandResult;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
+import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.state.group.GroupRequest;
 import io.ottla.state.group.cursor.Cursor;
 import io.ottla.state.group.model.GroupTable;
 import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.partition.CommandResult;
 import io.ottla.storage.log.PartitionLog;
 import io.ottla.storage.record.StoredRecord;
 import java.io.IOException;

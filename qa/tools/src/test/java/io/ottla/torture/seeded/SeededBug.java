@@ -69,10 +69,12 @@ enum SeededBug {
               + "#aRebuiltReplicaHasAllThatItHadAckedHoweverSlowlyTheLeaderApplies")),
   /** A node goes on to listen to another one whose place was given away. */
   REPLACED_NODE_HEARD(
-      new Trial.OfDuty("io.ottla.cluster.membership.NodeLinksTest#aNodeThatWasReplacedIsNotHeardAnyMore")),
+      new Trial.OfDuty(
+          "io.ottla.cluster.membership.NodeLinksTest#aNodeThatWasReplacedIsNotHeardAnyMore")),
   /** A node forgets in a power cut that another one was replaced. */
   REPLACEMENT_NOT_FORCED(
-      new Trial.OfDuty("io.ottla.cluster.directory.identity.NodeFilesTest#aPowerCutBringsNoReplacedNodeBack")),
+      new Trial.OfDuty(
+          "io.ottla.cluster.directory.identity.NodeFilesTest#aPowerCutBringsNoReplacedNodeBack")),
 
   /** A group forgets which promises it has kept. */
   PROMISE_FORGOTTEN(

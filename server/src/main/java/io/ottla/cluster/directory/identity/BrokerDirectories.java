@@ -2,10 +2,10 @@ package io.ottla.cluster.directory.identity;
 
 import io.ottla.cluster.directory.identity.ClusterFile.Home;
 import io.ottla.cluster.directory.identity.ClusterFile.Stay;
-import io.ottla.platform.time.GuardedClock;
 import io.ottla.platform.disk.Disk;
-import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.GroupSpec;
+import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -486,7 +486,8 @@ public final class BrokerDirectories {
     Map<Integer, DirectoryStatus> go = new TreeMap<>();
     for (int id : starting) {
       DirectoryStatus finding = found.get(id);
-      IOException failure = finding instanceof DirectoryStatus.Failed failed ? failed.cause() : null;
+      IOException failure =
+          finding instanceof DirectoryStatus.Failed failed ? failed.cause() : null;
       if (failure == null && (own.contains(id) || inspector.canBeRebuilt(id, own))) {
         go.put(id, finding);
       } else {
@@ -613,7 +614,9 @@ public final class BrokerDirectories {
   private void writeBroker(int id) throws IOException {
     Path dataDirectory = Path.of(current.home(id).dataDirectory());
     brokerFiles.write(
-        dataDirectory, DirectoryInspector.place(dataDirectory, current, id), BrokerFile.of(current, id));
+        dataDirectory,
+        DirectoryInspector.place(dataDirectory, current, id),
+        BrokerFile.of(current, id));
   }
 
   private String name() {

@@ -67,7 +67,8 @@ public final class DeploymentFiles {
     return files;
   }
 
-  private void choose(RedundantFile<DeploymentFile> copies, ClusterFiles clusters) throws IOException {
+  private void choose(RedundantFile<DeploymentFile> copies, ClusterFiles clusters)
+      throws IOException {
     Map<Path, DeploymentFile> whole = copies.whole();
     for (var read : whole.entrySet()) {
       int format = read.getValue().format();
@@ -104,7 +105,8 @@ public final class DeploymentFiles {
   }
 
   private DeploymentFile listedAnew(
-      RedundantFile<DeploymentFile> copies, List<String> found, ClusterFiles clusters) throws IOException {
+      RedundantFile<DeploymentFile> copies, List<String> found, ClusterFiles clusters)
+      throws IOException {
     List<String> damaged = copies.damage();
     if (found.isEmpty() && damaged.isEmpty()) {
       LOG.info("new deployment: path={}", paths.getFirst());

@@ -84,7 +84,8 @@ public final class DirectoryAdoption {
               + place
               + " is"
               + (unknown.fits() ? "; its journals are of this cluster" : "");
-      case DirectoryStatus.Other other -> place + " is not its current directory: " + other.reason();
+      case DirectoryStatus.Other other ->
+          place + " is not its current directory: " + other.reason();
       case DirectoryStatus.Failed failed -> place + " cannot be looked at: " + failed.cause();
     };
   }

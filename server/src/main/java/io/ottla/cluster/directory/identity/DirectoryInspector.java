@@ -76,8 +76,8 @@ final class DirectoryInspector {
   /**
    * Finds the directory of a broker and its state.
    *
-   * @throws BrokerDirectoryException if the broker's data directory is not among those given, and no
-   *     other one holds the broker's current directory
+   * @throws BrokerDirectoryException if the broker's data directory is not among those given, and
+   *     no other one holds the broker's current directory
    * @throws IOException if a directory cannot be read
    */
   DirectoryStatus find(ClusterFile cluster, int id) throws IOException {

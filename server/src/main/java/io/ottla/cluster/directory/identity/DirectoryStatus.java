@@ -79,7 +79,9 @@ sealed interface DirectoryStatus {
     boolean nobodyHasIdentity =
         found.values().stream()
             .allMatch(
-                each -> each instanceof DirectoryStatus.Unknown || each instanceof DirectoryStatus.Nothing);
+                each ->
+                    each instanceof DirectoryStatus.Unknown
+                        || each instanceof DirectoryStatus.Nothing);
     return nobodyHasIdentity
         && found.get(id) instanceof DirectoryStatus.Unknown unknown
         && unknown.fits();

@@ -1,8 +1,8 @@
 package io.ottla.cluster.directory.identity;
 
 import io.ottla.platform.disk.Disk;
-import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.replication.api.GroupSpec;
+import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -45,7 +45,14 @@ public record NodeFile(
   static NodeFile fresh() {
     UUID uuid = UUID.randomUUID();
     return new NodeFile(
-        ChecksummedJson.VERSION, 0, uuid, NONE, List.of(), List.of(), false, NodeIncarnations.none(uuid));
+        ChecksummedJson.VERSION,
+        0,
+        uuid,
+        NONE,
+        List.of(),
+        List.of(),
+        false,
+        NodeIncarnations.none(uuid));
   }
 
   /** Returns whether the node belongs to a deployment. */

@@ -64,7 +64,10 @@ public final class NodeFiles {
 
   /** Returns the last of what the nodes have agreed on; empty if it is missing or damaged here. */
   public <T extends Record> Optional<T> readAgreed(Class<T> type) throws IOException {
-    return RedundantFile.read(new ChecksummedJson<>(disk, type), List.of(agreed())).whole().values().stream()
+    return RedundantFile.read(new ChecksummedJson<>(disk, type), List.of(agreed()))
+        .whole()
+        .values()
+        .stream()
         .findAny();
   }
 

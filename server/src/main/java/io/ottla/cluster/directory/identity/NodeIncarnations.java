@@ -135,6 +135,7 @@ public record NodeIncarnations(List<StartMark> own, List<StartMark> seen) {
 
   /** Returns the state without the marks of nodes that were replaced. */
   public NodeIncarnations ofOnly(List<UUID> nodes) {
-    return new NodeIncarnations(own, seen.stream().filter(mark -> nodes.contains(mark.node())).toList());
+    return new NodeIncarnations(
+        own, seen.stream().filter(mark -> nodes.contains(mark.node())).toList());
   }
 }

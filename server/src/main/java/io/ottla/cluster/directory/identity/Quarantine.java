@@ -1,7 +1,7 @@
 package io.ottla.cluster.directory.identity;
 
-import io.ottla.platform.time.GuardedClock;
 import io.ottla.platform.disk.Disk;
+import io.ottla.platform.time.GuardedClock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NotDirectoryException;

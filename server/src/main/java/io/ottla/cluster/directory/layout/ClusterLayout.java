@@ -1,7 +1,7 @@
 package io.ottla.cluster.directory.layout;
 
-import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.replication.api.GroupSpec;
+import io.ottla.state.metadata.ClusterIdentity;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

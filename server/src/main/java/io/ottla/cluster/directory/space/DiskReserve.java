@@ -1,8 +1,8 @@
 package io.ottla.cluster.directory.space;
 
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskSpace;
+import io.ottla.platform.result.ServiceError;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -2,17 +2,17 @@ package io.ottla.http.handler.audit;
 
 import static io.ottla.security.authorization.Action.ADMINISTER;
 
+import io.ottla.http.codec.Fields;
+import io.ottla.http.handler.audit.AuditEntry.AuditKind;
+import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.routing.Request;
+import io.ottla.http.routing.Route;
+import io.ottla.http.routing.Route.Permission;
+import io.ottla.http.wire.response.Reply;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authorization.Grant;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.authorization.Permissions.Role;
-import io.ottla.http.handler.audit.AuditEntry.AuditKind;
-import io.ottla.http.codec.Fields;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.wire.response.Reply;
-import io.ottla.http.routing.Request;
-import io.ottla.http.routing.Route;
-import io.ottla.http.routing.Route.Permission;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.EnumSet;

@@ -1,27 +1,27 @@
 package io.ottla.http.handler.backup;
 
-import static io.ottla.security.authorization.Action.OPERATE;
 import static io.ottla.http.routing.RequestHandler.orProblem;
+import static io.ottla.security.authorization.Action.OPERATE;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.ottla.service.Services;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.service.admin.backup.BackupCluster;
-import io.ottla.service.admin.backup.ClusterBackup;
-import io.ottla.service.admin.backup.RestoreBackup;
-import io.ottla.service.admin.backup.RestoreBackup.Restored;
-import io.ottla.http.wire.body.StreamingRequestBody;
 import io.ottla.http.codec.Fields;
-import io.ottla.http.wire.head.Media;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
+import io.ottla.http.routing.Request;
+import io.ottla.http.routing.Route;
+import io.ottla.http.wire.body.StreamingRequestBody;
+import io.ottla.http.wire.head.Media;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.http.wire.response.StreamBody;
 import io.ottla.http.wire.response.StreamOutput;
-import io.ottla.http.routing.Request;
-import io.ottla.http.routing.Route;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.Services;
+import io.ottla.service.admin.backup.BackupCluster;
+import io.ottla.service.admin.backup.ClusterBackup;
+import io.ottla.service.admin.backup.RestoreBackup;
+import io.ottla.service.admin.backup.RestoreBackup.Restored;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -1,9 +1,9 @@
 package io.ottla.http.handler.event;
 
-import io.ottla.service.consumer.poll.PollEvents.PollResult.NamedPartition;
-import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
 import io.ottla.http.codec.EventJson;
 import io.ottla.http.json.JsonBuffer;
+import io.ottla.service.consumer.poll.PollEvents.PollResult.NamedPartition;
+import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
 import io.ottla.storage.record.StoredRecord;
 import java.util.List;
 

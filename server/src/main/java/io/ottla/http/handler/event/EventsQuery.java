@@ -1,16 +1,16 @@
 package io.ottla.http.handler.event;
 
-import io.ottla.service.fetch.FetchRequest;
-import io.ottla.service.consumer.poll.PollEvents;
-import io.ottla.service.consumer.poll.PollEvents.PollRequest;
-import io.ottla.service.consumer.poll.PollEvents.PollResult.NamedPartition;
-import io.ottla.service.fetch.reader.ReadLimits;
-import io.ottla.state.group.model.StartFrom;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
+import io.ottla.service.consumer.poll.PollEvents;
+import io.ottla.service.consumer.poll.PollEvents.PollRequest;
+import io.ottla.service.consumer.poll.PollEvents.PollResult.NamedPartition;
+import io.ottla.service.fetch.FetchRequest;
+import io.ottla.service.fetch.reader.ReadLimits;
+import io.ottla.state.group.model.StartFrom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;

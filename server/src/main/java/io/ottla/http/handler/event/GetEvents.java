@@ -1,20 +1,20 @@
 package io.ottla.http.handler.event;
 
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.problem.ProblemException;
+import io.ottla.http.routing.Request;
+import io.ottla.http.routing.RequestHandler;
+import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.service.fetch.FetchRequest;
-import io.ottla.service.fetch.FetchResult;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.PollEvents.PollRequest;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.service.consumer.poll.WaitingClient;
 import io.ottla.service.consumer.stream.EventStream;
 import io.ottla.service.consumer.stream.EventStream.StreamPart;
 import io.ottla.service.consumer.stream.StreamReader;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
-import io.ottla.http.wire.response.Reply;
-import io.ottla.http.routing.Request;
-import io.ottla.http.routing.RequestHandler;
+import io.ottla.service.fetch.FetchRequest;
+import io.ottla.service.fetch.FetchResult;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -34,7 +34,8 @@ public final class GetEvents implements RequestHandler {
     ServiceResult<FetchResult> fetch(FetchRequest request) throws InterruptedException;
 
     /** Reads a consumer's next events, while {@code caller} waits for them. */
-    ServiceResult<PollResult> poll(PollRequest request, WaitingClient caller) throws InterruptedException;
+    ServiceResult<PollResult> poll(PollRequest request, WaitingClient caller)
+        throws InterruptedException;
 
     /** Opens a stream of a partition's events, without a consumer. */
     ServiceResult<EventStream> stream(FetchRequest request) throws InterruptedException;
@@ -117,7 +118,8 @@ public final class GetEvents implements RequestHandler {
         : reads.stream(query.pollRequest());
   }
 
-  private static EventStream openedOrPassing(ServiceResult<EventStream> opened) throws ProblemException {
+  private static EventStream openedOrPassing(ServiceResult<EventStream> opened)
+      throws ProblemException {
     return opened instanceof ServiceResult.Refused<EventStream>(ServiceError refusal)
             && refusal.code().retriable()
             && !refusal.isOfOtherNode()

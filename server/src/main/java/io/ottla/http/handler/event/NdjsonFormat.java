@@ -1,11 +1,11 @@
 package io.ottla.http.handler.event;
 
-import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
-import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
-import io.ottla.service.consumer.stream.EventStream.StreamPart;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.wire.response.StreamOutput;
+import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
+import io.ottla.service.consumer.stream.EventStream.StreamPart;
+import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
 
 /**
  * Writes one event per line. If the stream fails, its last line is {@code {"error":<problem>}}.

@@ -1,16 +1,16 @@
 package io.ottla.http.handler.event;
 
 import io.ottla.cluster.append.Event;
-import io.ottla.service.produce.ProduceEvents.ProduceRequest;
-import io.ottla.http.handler.event.PostEvents.ProduceReply;
 import io.ottla.http.codec.Fields;
-import io.ottla.http.wire.head.RequestHeaders.SentHeader;
+import io.ottla.http.handler.event.PostEvents.ProduceReply;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.problem.ProblemException;
-import io.ottla.http.wire.response.Reply;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
+import io.ottla.http.wire.head.RequestHeaders.SentHeader;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.storage.record.Header;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -1,10 +1,5 @@
 package io.ottla.http.handler.event;
 
-import io.ottla.security.authorization.Permissions;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.service.produce.ProduceEvents.ProduceRequest;
-import io.ottla.service.produce.ProduceEvents.ProduceResult;
-import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
 import io.ottla.http.codec.EventJson;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.PartitionsJson;
@@ -14,9 +9,14 @@ import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
-import io.ottla.http.wire.response.Reply;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.service.produce.ProduceEvents.ProduceRequest;
+import io.ottla.service.produce.ProduceEvents.ProduceResult;
+import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
 import java.time.Duration;
 import java.util.Set;
 

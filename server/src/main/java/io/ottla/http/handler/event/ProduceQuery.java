@@ -1,11 +1,11 @@
 package io.ottla.http.handler.event;
 
-import io.ottla.service.produce.ProducerSequence;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.ProducerNumbers;
-import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
+import io.ottla.http.wire.head.RequestHeaders;
+import io.ottla.service.produce.ProducerSequence;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -1,13 +1,13 @@
 package io.ottla.http.handler.event;
 
-import io.ottla.service.fetch.FetchResult;
+import io.ottla.http.codec.EventJson;
+import io.ottla.http.json.JsonBuffer;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.NamedPartition;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.Skipped;
 import io.ottla.service.consumer.stream.EventStream.BeyondEnd;
-import io.ottla.http.codec.EventJson;
-import io.ottla.http.json.JsonBuffer;
+import io.ottla.service.fetch.FetchResult;
 import io.ottla.storage.record.StoredRecord;
 import java.util.List;
 

@@ -2,13 +2,13 @@ package io.ottla.http.handler.event;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.ottla.service.fetch.FetchResult;
+import io.ottla.http.json.JsonBuffer;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.NamedPartition;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.Skipped;
+import io.ottla.service.fetch.FetchResult;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
-import io.ottla.http.json.JsonBuffer;
 import java.util.List;
 
 /**

@@ -1,8 +1,8 @@
 package io.ottla.http.handler.event;
 
-import io.ottla.service.consumer.stream.EventStream.StreamPart;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.wire.response.StreamOutput;
+import io.ottla.service.consumer.stream.EventStream.StreamPart;
 
 /** The format in which a stream of events is written. One owner at a time. */
 interface StreamFormat {

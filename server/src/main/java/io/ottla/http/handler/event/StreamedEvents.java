@@ -1,12 +1,12 @@
 package io.ottla.http.handler.event;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.service.consumer.stream.EventStream;
-import io.ottla.service.consumer.stream.EventStream.StreamPart;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.wire.response.StreamBody;
 import io.ottla.http.wire.response.StreamOutput;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.consumer.stream.EventStream;
+import io.ottla.service.consumer.stream.EventStream.StreamPart;
 import java.io.IOException;
 import java.time.Duration;
 

@@ -1,16 +1,16 @@
 package io.ottla.http.handler.metrics;
 
 import io.ottla.cluster.append.Accumulator.RoundHistograms;
+import io.ottla.cluster.directory.space.DiskSpaceMonitor;
+import io.ottla.cluster.maintenance.MaintenanceStats;
 import io.ottla.cluster.runtime.BrokerState;
+import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.service.monitoring.ClusterStats;
 import io.ottla.service.monitoring.ClusterStats.Lag;
 import io.ottla.service.monitoring.ClusterStats.OfBroker;
 import io.ottla.service.monitoring.ClusterStats.OfGroup;
 import io.ottla.service.monitoring.ClusterStats.OfReplica;
 import io.ottla.service.monitoring.ClusterStats.OfTopic;
-import io.ottla.cluster.directory.space.DiskSpaceMonitor;
-import io.ottla.platform.metrics.TopicTraffic;
-import io.ottla.cluster.maintenance.MaintenanceStats;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

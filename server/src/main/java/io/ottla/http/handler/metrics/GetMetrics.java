@@ -1,22 +1,22 @@
 package io.ottla.http.handler.metrics;
 
-import io.ottla.security.authorization.Action;
-import io.ottla.security.authorization.Permissions;
-import io.ottla.service.Services;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.cluster.membership.Nodes;
-import io.ottla.service.monitoring.ClusterStats;
-import io.ottla.service.queue.ServedQueue;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.state.partition.LeaderReplica;
-import io.ottla.state.transaction.TransactionalId;
-import io.ottla.state.queue.QueueState.QueueCounts;
+import io.ottla.cluster.membership.Nodes;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
-import io.ottla.http.wire.response.Reply;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.routing.Route;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Action;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.service.Services;
+import io.ottla.service.monitoring.ClusterStats;
+import io.ottla.service.queue.ServedQueue;
+import io.ottla.state.partition.LeaderReplica;
+import io.ottla.state.queue.QueueState.QueueCounts;
+import io.ottla.state.transaction.TransactionalId;
 import io.prometheus.metrics.config.EscapingScheme;
 import io.prometheus.metrics.expositionformats.ExpositionFormatWriter;
 import io.prometheus.metrics.expositionformats.OpenMetricsTextFormatWriter;
@@ -93,7 +93,9 @@ public final class GetMetrics implements RequestHandler {
             (to, until) -> scrape.add(Metric.CERTIFICATE_END, until.get().getEpochSecond(), to));
     addRequests(scrape);
     for (ServingCluster cluster : use.servedClusters()) {
-      use.queues(Permissions.ALL, Action.DESCRIBE).in(cluster).forEach(one -> addQueue(scrape, one));
+      use.queues(Permissions.ALL, Action.DESCRIBE)
+          .in(cluster)
+          .forEach(one -> addQueue(scrape, one));
       addTransactions(scrape, cluster);
     }
     use.transactionCounts()

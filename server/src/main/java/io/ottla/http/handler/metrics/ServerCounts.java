@@ -1,8 +1,8 @@
 package io.ottla.http.handler.metrics;
 
 import io.ottla.http.proxy.ForwardedRequestCounter;
-import io.ottla.http.wire.response.Reply;
 import io.ottla.http.routing.Route;
+import io.ottla.http.wire.response.Reply;
 import java.time.Instant;
 import java.util.IdentityHashMap;
 import java.util.Map;

@@ -2,16 +2,16 @@ package io.ottla.http.handler.page;
 
 import static io.ottla.security.authorization.Action.DESCRIBE;
 
-import io.ottla.security.authorization.Permissions;
-import io.ottla.service.Services;
-import io.ottla.service.admin.ClusterDescription;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
-import io.ottla.http.wire.response.ContentTypes;
-import io.ottla.http.wire.response.Reply;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
+import io.ottla.http.wire.response.ContentTypes;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.service.Services;
+import io.ottla.service.admin.ClusterDescription;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

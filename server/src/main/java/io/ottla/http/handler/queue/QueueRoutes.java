@@ -1,28 +1,28 @@
 package io.ottla.http.handler.queue;
 
+import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.OPERATE;
-import static io.ottla.http.routing.RequestHandler.orProblem;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.ottla.http.codec.Fields;
+import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.problem.ProblemException;
+import io.ottla.http.routing.Request;
+import io.ottla.http.routing.Route;
+import io.ottla.http.wire.response.Reply;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.Services;
 import io.ottla.service.queue.Queues;
 import io.ottla.service.queue.ServedQueue;
-import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.state.group.model.StartFrom;
-import io.ottla.http.codec.Fields;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
-import io.ottla.http.wire.response.Reply;
-import io.ottla.http.routing.Request;
-import io.ottla.http.routing.Route;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.Webhook;
+import io.ottla.state.queue.QueueState.QueueCounts;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

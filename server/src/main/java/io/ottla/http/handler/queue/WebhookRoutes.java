@@ -1,24 +1,24 @@
 package io.ottla.http.handler.queue;
 
+import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.OPERATE;
-import static io.ottla.http.routing.RequestHandler.orProblem;
 
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.ottla.service.Services;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.http.codec.Fields;
+import io.ottla.http.handler.queue.QueueRoutes.QueueJson;
+import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.problem.ProblemException;
+import io.ottla.http.routing.Request;
+import io.ottla.http.routing.Route;
+import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.Services;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.webhook.WebhookClient.TargetAnswer;
 import io.ottla.service.webhook.Webhooks;
-import io.ottla.http.codec.Fields;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
-import io.ottla.http.handler.queue.QueueRoutes.QueueJson;
-import io.ottla.http.wire.response.Reply;
-import io.ottla.http.routing.Request;
-import io.ottla.http.routing.Route;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.metadata.Webhook;

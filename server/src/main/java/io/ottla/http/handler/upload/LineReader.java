@@ -1,14 +1,14 @@
 package io.ottla.http.handler.upload;
 
-import io.ottla.platform.result.ServiceError;
 import io.ottla.cluster.append.Event;
-import io.ottla.platform.memory.MemoryReservation;
-import io.ottla.service.produce.ProduceStream.NumberedEvent;
-import io.ottla.http.wire.body.StreamingRequestBody;
 import io.ottla.http.codec.LineParser;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
+import io.ottla.http.wire.body.StreamingRequestBody;
+import io.ottla.platform.memory.MemoryReservation;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.service.produce.ProduceStream.NumberedEvent;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,16 +1,16 @@
 package io.ottla.http.handler.upload;
 
-import io.ottla.platform.result.ServiceError;
-import io.ottla.service.produce.ProduceStream;
-import io.ottla.service.produce.ProduceStream.NumberedEvent;
 import io.ottla.http.codec.JsonItems;
 import io.ottla.http.codec.ProduceBody;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
-import io.ottla.http.wire.response.Reply;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.service.produce.ProduceStream;
+import io.ottla.service.produce.ProduceStream.NumberedEvent;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -1,20 +1,20 @@
 package io.ottla.http.handler.upload;
 
-import io.ottla.security.authorization.Permissions;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.memory.MemoryReservation;
-import io.ottla.service.produce.ProduceEvents.StreamRequest;
-import io.ottla.service.produce.ProduceStream;
-import io.ottla.http.wire.body.StreamingRequestBody;
+import io.ottla.http.handler.upload.UploadChunks.Piece;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
-import io.ottla.http.wire.response.Reply;
-import io.ottla.http.routing.StreamingRequestHandler;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
-import io.ottla.http.handler.upload.UploadChunks.Piece;
+import io.ottla.http.routing.StreamingRequestHandler;
+import io.ottla.http.wire.body.StreamingRequestBody;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.memory.MemoryReservation;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.service.produce.ProduceEvents.StreamRequest;
+import io.ottla.service.produce.ProduceStream;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -30,7 +30,8 @@ public final class PostEventLines implements StreamingRequestHandler {
   @FunctionalInterface
   public interface UploadOpener {
     /** Opens the stream that appends the events of one body. */
-    ServiceResult<ProduceStream> open(Permissions caller, StreamRequest request) throws InterruptedException;
+    ServiceResult<ProduceStream> open(Permissions caller, StreamRequest request)
+        throws InterruptedException;
   }
 
   /** Creates a handler that calls {@code open}. */

@@ -1,8 +1,8 @@
 package io.ottla.http.handler.upload;
 
+import io.ottla.http.problem.Problem;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.service.produce.ProduceStream.NumberedEvent;
-import io.ottla.http.problem.Problem;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,17 +1,17 @@
 package io.ottla.http.handler.upload;
 
-import io.ottla.service.produce.ProduceEvents.StreamRequest;
-import io.ottla.http.handler.event.ProduceQuery;
 import io.ottla.http.codec.DumpLine;
 import io.ottla.http.codec.DumpLine.Placing;
 import io.ottla.http.codec.EventLine;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.LineParser;
 import io.ottla.http.codec.ValueLine;
+import io.ottla.http.handler.event.ProduceQuery;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KeyPointer;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.routing.Request;
+import io.ottla.service.produce.ProduceEvents.StreamRequest;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;

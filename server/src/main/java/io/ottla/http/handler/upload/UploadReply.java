@@ -1,12 +1,12 @@
 package io.ottla.http.handler.upload;
 
-import io.ottla.platform.result.Appended;
-import io.ottla.service.produce.ProduceStream.CommittedRange;
-import io.ottla.service.produce.ProduceStream.Progress;
 import io.ottla.http.codec.PartitionsJson;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.Appended;
+import io.ottla.service.produce.ProduceStream.CommittedRange;
+import io.ottla.service.produce.ProduceStream.Progress;
 import java.util.LinkedHashMap;
 import java.util.Map;
 

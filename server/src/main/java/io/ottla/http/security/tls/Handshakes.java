@@ -1,9 +1,9 @@
 package io.ottla.http.security.tls;
 
 import io.helidon.common.tls.Tls;
-import io.ottla.security.tls.TlsIdentity;
 import io.ottla.http.security.AddressQuotas;
 import io.ottla.platform.concurrent.RecurringTask;
+import io.ottla.security.tls.TlsIdentity;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketAddress;

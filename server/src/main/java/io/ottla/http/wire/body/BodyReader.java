@@ -1,8 +1,8 @@
 package io.ottla.http.wire.body;
 
-import io.ottla.platform.memory.MemoryPool;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
+import io.ottla.platform.memory.MemoryPool;
 import java.util.Arrays;
 
 /**

@@ -2,9 +2,9 @@ package io.ottla.http.wire.body;
 
 import io.helidon.http.HeaderNames;
 import io.helidon.http.Headers;
-import io.ottla.platform.memory.MemoryPool;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
+import io.ottla.platform.memory.MemoryPool;
 import io.ottla.storage.record.Compression;
 import java.time.Duration;
 import java.util.List;
@@ -63,7 +63,8 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
    *
    * @param received counts decoded bytes, and returns the time to wait before more are read
    */
-  public StreamingRequestBody(FramedBody framed, BodyContext context, LongFunction<Duration> received) {
+  public StreamingRequestBody(
+      FramedBody framed, BodyContext context, LongFunction<Duration> received) {
     this.received = received;
     this.framed = framed;
     this.decoded = framed;

@@ -2,9 +2,9 @@ package io.ottla.http.wire.body;
 
 import com.github.luben.zstd.RecyclingBufferPool;
 import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
-import io.ottla.platform.memory.MemoryPool;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
+import io.ottla.platform.memory.MemoryPool;
 import java.io.IOException;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;

@@ -2,9 +2,9 @@ package io.ottla.http.wire.head;
 
 import io.helidon.http.HeaderName;
 import io.helidon.http.HeaderNames;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
+import io.ottla.platform.result.ServiceError;
 import java.net.InetAddress;
 import java.util.Locale;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 package io.ottla.http.wire.head;
 
-import io.ottla.platform.result.ServiceError;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
+import io.ottla.platform.result.ServiceError;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
@@ -68,7 +68,8 @@ public enum Media {
     if (media == null || !accepted.contains(media)) {
       throw unsupported(
           "Bodies must be %s here, and the Content-Type was %s. Set that header to what the body is."
-              .formatted(names(accepted), name.isEmpty() ? "missing" : ServiceError.repeated(name)));
+              .formatted(
+                  names(accepted), name.isEmpty() ? "missing" : ServiceError.repeated(name)));
     }
     if (semicolon >= 0 && media != BYTES) {
       checkCharset(contentType.substring(semicolon).toLowerCase(Locale.ROOT));

@@ -1,8 +1,8 @@
 package io.ottla.http.wire.head;
 
-import io.ottla.platform.result.ServiceError;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
+import io.ottla.platform.result.ServiceError;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;

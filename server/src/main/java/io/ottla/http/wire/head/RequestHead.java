@@ -1,8 +1,8 @@
 package io.ottla.http.wire.head;
 
-import io.ottla.http.wire.body.FramedBody;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
+import io.ottla.http.wire.body.FramedBody;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 

@@ -1,8 +1,8 @@
 package io.ottla.http.wire.response;
 
-import io.ottla.platform.memory.MemoryReservation;
-import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.http.json.JsonBuffer;
+import io.ottla.http.wire.head.RequestHeaders;
+import io.ottla.platform.memory.MemoryReservation;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;

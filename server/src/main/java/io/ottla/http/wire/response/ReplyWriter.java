@@ -4,10 +4,10 @@ import io.helidon.common.buffers.BufferData;
 import io.helidon.common.buffers.DataWriter;
 import io.helidon.common.socket.SocketWriterException;
 import io.helidon.webserver.CloseConnectionException;
-import io.ottla.platform.memory.MemoryReservation;
-import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.json.JsonBuffer;
+import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.wire.response.SlowClients.WatchedClient;
+import io.ottla.platform.memory.MemoryReservation;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 

@@ -2,12 +2,12 @@ package io.ottla.http.wire.response;
 
 import io.helidon.common.buffers.BufferData;
 import io.helidon.webserver.ConnectionContext;
-import io.ottla.security.authentication.QuotaTracker;
-import io.ottla.platform.result.Appended;
-import io.ottla.platform.memory.MemoryPool;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.problem.Problem;
 import io.ottla.platform.concurrent.RecurringTask;
+import io.ottla.platform.memory.MemoryPool;
+import io.ottla.platform.result.Appended;
+import io.ottla.security.authentication.QuotaTracker;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Comparator;

@@ -2,9 +2,9 @@ package io.ottla.http.wire.response;
 
 import io.helidon.common.buffers.BufferData;
 import io.helidon.common.buffers.DataWriter;
+import io.ottla.http.json.JsonBuffer;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.service.consumer.stream.StreamReader;
-import io.ottla.http.json.JsonBuffer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

@@ -1,15 +1,15 @@
 package io.ottla.kafka.handler.cluster;
 
-import io.ottla.security.authorization.Action;
-import io.ottla.service.admin.TopicDescription;
-import io.ottla.service.admin.Topics;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.ErrorCodes;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Action;
+import io.ottla.service.admin.TopicDescription;
+import io.ottla.service.admin.Topics;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalInt;
@@ -98,7 +98,8 @@ public final class AutoTopicCreation {
         created.accept(call.client(), topic);
         yield Errors.NONE;
       }
-      case ServiceResult.Refused<TopicDescription>(ServiceError refusal) -> errorOf(call, topic, refusal);
+      case ServiceResult.Refused<TopicDescription>(ServiceError refusal) ->
+          errorOf(call, topic, refusal);
     };
   }
 

@@ -1,12 +1,12 @@
 package io.ottla.kafka.handler.cluster;
 
-import io.ottla.security.authorization.Action;
-import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.security.authorization.Action;
+import io.ottla.service.coordinator.GroupCoordinators;
 import java.util.List;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
@@ -67,7 +67,8 @@ final class FindCoordinator implements Handler<FindCoordinatorRequestData> {
   private static Coordinator ofGroup(
       Call<FindCoordinatorRequestData> call, Brokers brokers, String group) {
     ServingCluster cluster = call.seat().cluster();
-    AuthorizationContext permit = new AuthorizationContext(call.client().principal().rights(), Action.DESCRIBE);
+    AuthorizationContext permit =
+        new AuthorizationContext(call.client().principal().rights(), Action.DESCRIBE);
     if (!permit.coversGroup(cluster.name(), group)) {
       return none(
           group, Errors.GROUP_AUTHORIZATION_FAILED, "your rights do not include this group");

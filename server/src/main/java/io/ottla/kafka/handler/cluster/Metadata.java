@@ -1,12 +1,12 @@
 package io.ottla.kafka.handler.cluster;
 
-import io.ottla.security.authorization.Action;
-import io.ottla.security.authorization.Permissions;
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.security.authorization.Action;
+import io.ottla.security.authorization.Permissions;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Names;
 import io.ottla.state.metadata.Topic;
@@ -111,7 +111,8 @@ final class Metadata implements Handler<MetadataRequestData> {
                             .setHost(each.host())
                             .setPort(each.port().orElseThrow())));
     VisibleTopics look =
-        new VisibleTopics(cluster, brokers, new AuthorizationContext(rights, Action.DESCRIBE), call.version());
+        new VisibleTopics(
+            cluster, brokers, new AuthorizationContext(rights, Action.DESCRIBE), call.version());
     for (MetadataResponseTopic topic : look.topics(call.body())) {
       if (call.body().includeTopicAuthorizedOperations()
           && topic.errorCode() == Errors.NONE.code()) {
@@ -138,7 +139,8 @@ final class Metadata implements Handler<MetadataRequestData> {
     private final ClusterView view;
     private final TopicPartitions partitions;
 
-    VisibleTopics(ServingCluster cluster, Brokers brokers, AuthorizationContext permit, short version) {
+    VisibleTopics(
+        ServingCluster cluster, Brokers brokers, AuthorizationContext permit, short version) {
       this.cluster = cluster;
       this.permit = permit;
       this.version = version;

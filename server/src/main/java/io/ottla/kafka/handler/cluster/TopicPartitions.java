@@ -1,11 +1,11 @@
 package io.ottla.kafka.handler.cluster;
 
-import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.api.BrokerEndpoint;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.directory.layout.ClusterLayout;
+import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.Topic;
-import io.ottla.replication.api.ReplicationGroup.Leadership;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -1,13 +1,13 @@
 package io.ottla.kafka.handler.fetch;
 
-import io.ottla.service.fetch.RequestedPartition;
+import io.ottla.kafka.request.Call;
+import io.ottla.kafka.request.Handler;
+import io.ottla.kafka.request.Response;
 import io.ottla.service.fetch.FetchBatches;
 import io.ottla.service.fetch.FetchBatches.Fetching;
 import io.ottla.service.fetch.FetchBatches.WantedBatches;
 import io.ottla.service.fetch.ReadBuffers;
-import io.ottla.kafka.request.Call;
-import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Response;
+import io.ottla.service.fetch.RequestedPartition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -87,7 +87,8 @@ final class Fetch implements Handler<FetchRequestData> {
     return wanted;
   }
 
-  private static RequestedPartition asked(FetchTopic topic, FetchPartition partition, short version) {
+  private static RequestedPartition asked(
+      FetchTopic topic, FetchPartition partition, short version) {
     OptionalInt epoch = PartitionErrors.epoch(partition.currentLeaderEpoch());
     if (version < TOPIC_IDS) {
       return RequestedPartition.of(topic.topic(), partition.partition(), epoch);

@@ -1,7 +1,7 @@
 package io.ottla.kafka.handler.fetch;
 
-import io.ottla.service.fetch.ReadBuffers;
 import io.ottla.kafka.request.Api;
+import io.ottla.service.fetch.ReadBuffers;
 import java.util.List;
 import org.apache.kafka.common.protocol.ApiKeys;
 

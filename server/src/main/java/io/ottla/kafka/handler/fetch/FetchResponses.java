@@ -1,11 +1,11 @@
 package io.ottla.kafka.handler.fetch;
 
-import io.ottla.service.fetch.PartitionUnavailable;
-import io.ottla.service.fetch.FetchBatches.FetchedPartition;
 import io.ottla.cluster.api.BrokerEndpoint;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.wire.Records;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
+import io.ottla.service.fetch.FetchBatches.FetchedPartition;
+import io.ottla.service.fetch.PartitionUnavailable;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Iterator;

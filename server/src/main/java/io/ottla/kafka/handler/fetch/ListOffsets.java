@@ -1,11 +1,11 @@
 package io.ottla.kafka.handler.fetch;
 
-import io.ottla.service.fetch.RequestedPartition;
-import io.ottla.service.fetch.FindOffsets.FoundOffset;
-import io.ottla.service.fetch.FindOffsets.WantedOffset;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.service.fetch.FindOffsets.FoundOffset;
+import io.ottla.service.fetch.FindOffsets.WantedOffset;
+import io.ottla.service.fetch.RequestedPartition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -1,10 +1,10 @@
 package io.ottla.kafka.handler.fetch;
 
-import io.ottla.service.fetch.RequestedPartition;
-import io.ottla.service.fetch.FindOffsets.FoundOffset;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.service.fetch.FindOffsets.FoundOffset;
+import io.ottla.service.fetch.RequestedPartition;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;

@@ -1,11 +1,11 @@
 package io.ottla.kafka.handler.fetch;
 
-import io.ottla.service.fetch.RequestedPartition;
-import io.ottla.service.fetch.FindOffsets.ActiveProducer;
-import io.ottla.service.fetch.FindOffsets.FoundProducers;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.service.fetch.FindOffsets.ActiveProducer;
+import io.ottla.service.fetch.FindOffsets.FoundProducers;
+import io.ottla.service.fetch.RequestedPartition;
 import java.util.HashSet;
 import java.util.OptionalInt;
 import java.util.Set;

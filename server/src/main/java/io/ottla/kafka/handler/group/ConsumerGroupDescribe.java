@@ -1,15 +1,15 @@
 package io.ottla.kafka.handler.group;
 
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.kafka.request.Call;
+import io.ottla.kafka.request.Handler;
+import io.ottla.kafka.request.Response;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.kafka.CoordinatedGroup;
 import io.ottla.state.group.ConsumerMetadata;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.Member;
 import io.ottla.state.group.model.Member.Ownership;
-import io.ottla.kafka.request.Call;
-import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Response;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,17 +1,17 @@
 package io.ottla.kafka.handler.group;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.service.consumer.kafka.TopicPatterns;
-import io.ottla.state.group.ConsumerCoordinator;
-import io.ottla.state.group.ConsumerMetadata;
-import io.ottla.state.group.ConsumerHeartbeatResult;
-import io.ottla.state.group.ConsumerRequest;
-import io.ottla.state.group.model.TopicPartition;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.consumer.kafka.TopicPatterns;
+import io.ottla.state.group.ConsumerCoordinator;
+import io.ottla.state.group.ConsumerHeartbeatResult;
+import io.ottla.state.group.ConsumerMetadata;
+import io.ottla.state.group.ConsumerRequest;
+import io.ottla.state.group.model.TopicPartition;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

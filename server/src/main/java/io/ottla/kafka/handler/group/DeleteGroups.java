@@ -1,14 +1,14 @@
 package io.ottla.kafka.handler.group;
 
-import io.ottla.security.authorization.Action;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.Done;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.service.queue.Queues;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Action;
+import io.ottla.service.queue.Queues;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;

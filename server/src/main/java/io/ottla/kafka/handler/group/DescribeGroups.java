@@ -1,16 +1,16 @@
 package io.ottla.kafka.handler.group;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
+import io.ottla.kafka.request.Call;
+import io.ottla.kafka.request.Handler;
+import io.ottla.kafka.request.Response;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.kafka.CoordinatedGroup;
 import io.ottla.state.group.classic.ClassicDescription;
 import io.ottla.state.group.classic.ClassicRequest.CommittedPartition;
 import io.ottla.state.group.model.Member;
 import io.ottla.state.group.model.MemberClient;
-import io.ottla.kafka.request.Call;
-import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Response;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
@@ -54,8 +54,7 @@ final class DescribeGroups implements Handler<DescribeGroupsRequestData> {
                   GroupOperations.of(
                       call.seat(), call.client(), name, call.body().includeAuthorizedOperations()));
       case ServiceResult.Refused<CoordinatedGroup>(ServiceError refusal) -> {
-        boolean isDead =
-            refusal.code() == ErrorCode.GROUP_NOT_FOUND && call.version() < NOT_FOUND;
+        boolean isDead = refusal.code() == ErrorCode.GROUP_NOT_FOUND && call.version() < NOT_FOUND;
         Errors error = isDead ? Errors.NONE : GroupErrors.of(refusal.code());
         yield new DescribedGroup()
             .setGroupId(name)

@@ -1,13 +1,13 @@
 package io.ottla.kafka.handler.group;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
+import io.ottla.kafka.request.ErrorCodes;
+import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.classic.ClassicGroupError;
 import io.ottla.state.group.classic.ClassicReply;
-import io.ottla.kafka.request.ErrorCodes;
-import io.ottla.kafka.request.ListenerBroker;
 import java.util.Optional;
 import org.apache.kafka.common.protocol.Errors;
 

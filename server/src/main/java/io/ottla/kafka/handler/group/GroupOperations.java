@@ -1,9 +1,9 @@
 package io.ottla.kafka.handler.group;
 
-import io.ottla.security.authorization.Action;
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.ListenerBroker;
+import io.ottla.security.authorization.Action;
 
 /** The rights of a caller to a group, as the bits of Kafka's operations. Stateless. */
 public final class GroupOperations {
@@ -23,7 +23,8 @@ public final class GroupOperations {
         : NOT_ASKED;
   }
 
-  private static int bit(ListenerBroker seat, Client client, String group, Action action, int operation) {
+  private static int bit(
+      ListenerBroker seat, Client client, String group, Action action, int operation) {
     AuthorizationContext permit = new AuthorizationContext(client.principal().rights(), action);
     return permit.coversGroup(seat.cluster().name(), group) ? operation : 0;
   }

@@ -1,10 +1,10 @@
 package io.ottla.kafka.handler.group;
 
-import io.ottla.state.group.classic.ClassicRequest;
-import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.state.group.classic.ClassicRequest;
+import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
 import java.util.Optional;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.HeartbeatResponseData;

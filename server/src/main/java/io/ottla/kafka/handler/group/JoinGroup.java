@@ -1,13 +1,13 @@
 package io.ottla.kafka.handler.group;
 
+import io.ottla.kafka.request.Call;
+import io.ottla.kafka.request.Handler;
+import io.ottla.kafka.request.Response;
 import io.ottla.state.group.classic.ClassicReply.Joined;
 import io.ottla.state.group.classic.ClassicRequest;
 import io.ottla.state.group.classic.ClassicRequest.JoiningClient;
 import io.ottla.state.group.classic.ClassicRequest.Protocol;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
-import io.ottla.kafka.request.Call;
-import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Response;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.ottla.kafka.handler.group;
 
+import io.ottla.kafka.request.Call;
+import io.ottla.kafka.request.Handler;
+import io.ottla.kafka.request.Response;
 import io.ottla.state.group.classic.ClassicGroupError;
 import io.ottla.state.group.classic.ClassicReply.Left;
 import io.ottla.state.group.classic.ClassicRequest;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
-import io.ottla.kafka.request.Call;
-import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Response;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -1,14 +1,14 @@
 package io.ottla.kafka.handler.group;
 
-import io.ottla.security.authorization.Action;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.service.consumer.kafka.CoordinatedGroup;
-import io.ottla.service.queue.ServedQueue;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Action;
+import io.ottla.service.consumer.kafka.CoordinatedGroup;
+import io.ottla.service.queue.ServedQueue;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.message.ListGroupsRequestData;

@@ -1,16 +1,16 @@
 package io.ottla.kafka.handler.group;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
+import io.ottla.kafka.request.Call;
+import io.ottla.kafka.request.Handler;
+import io.ottla.kafka.request.Response;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.kafka.GroupOffsets.CommitOutcome;
 import io.ottla.service.consumer.kafka.GroupOffsets.KafkaCommit;
 import io.ottla.service.consumer.kafka.GroupOffsets.KafkaCommitRequest;
 import io.ottla.state.group.classic.ClassicRequest.CommittedPartition;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
-import io.ottla.kafka.request.Call;
-import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Response;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

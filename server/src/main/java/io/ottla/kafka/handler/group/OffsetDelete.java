@@ -1,10 +1,10 @@
 package io.ottla.kafka.handler.group;
 
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.state.group.classic.ClassicRequest.CommittedPartition;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.state.group.classic.ClassicRequest.CommittedPartition;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;

@@ -1,13 +1,13 @@
 package io.ottla.kafka.handler.group;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.service.consumer.kafka.GroupOffsets;
-import io.ottla.state.group.classic.ClassicRequest.CommittedPartition;
-import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.consumer.kafka.GroupOffsets;
+import io.ottla.state.group.classic.ClassicRequest.CommittedPartition;
+import io.ottla.state.group.model.CommittedOffset;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -88,7 +88,8 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
       return answer.setErrorCode(Errors.NOT_COORDINATOR.code());
     }
     return switch (offsets.fetch(names.cluster(), group.groupId())) {
-      case ServiceResult.Refused<SortedMap<CommittedPartition, CommittedOffset>>(ServiceError refusal) ->
+      case ServiceResult.Refused<SortedMap<CommittedPartition, CommittedOffset>>(
+              ServiceError refusal) ->
           answer.setErrorCode(GroupErrors.of(refusal.code()).code());
       case ServiceResult.Ok<SortedMap<CommittedPartition, CommittedOffset>>(var known) ->
           answer.setTopics(

@@ -1,12 +1,12 @@
 package io.ottla.kafka.handler.group;
 
+import io.ottla.kafka.request.Call;
+import io.ottla.kafka.request.Handler;
+import io.ottla.kafka.request.Response;
 import io.ottla.state.group.classic.ClassicReply.Synced;
 import io.ottla.state.group.classic.ClassicRequest;
 import io.ottla.state.group.classic.ClassicRequest.Assignment;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
-import io.ottla.kafka.request.Call;
-import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Response;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;

@@ -1,22 +1,22 @@
 package io.ottla.kafka.handler.group;
 
-import io.ottla.security.authorization.Action;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.service.consumer.kafka.GroupOffsets.CommitOutcome;
-import io.ottla.service.consumer.kafka.GroupOffsets.KafkaCommit;
-import io.ottla.service.consumer.kafka.GroupOffsets.KafkaCommitRequest;
-import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.service.transaction.KafkaTransactions.WriteLeave;
-import io.ottla.state.group.classic.ClassicRequest.CommittedPartition;
-import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
+import io.ottla.kafka.handler.transaction.TransactionErrors;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
-import io.ottla.kafka.handler.transaction.TransactionErrors;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Action;
+import io.ottla.service.consumer.kafka.GroupOffsets.CommitOutcome;
+import io.ottla.service.consumer.kafka.GroupOffsets.KafkaCommit;
+import io.ottla.service.consumer.kafka.GroupOffsets.KafkaCommitRequest;
+import io.ottla.service.coordinator.GroupCoordinators;
+import io.ottla.service.transaction.KafkaTransactions.WriteLeave;
+import io.ottla.state.group.classic.ClassicRequest.CommittedPartition;
+import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -67,7 +67,8 @@ final class TxnOffsetCommit implements Handler<TxnOffsetCommitRequestData> {
       Call<TxnOffsetCommitRequestData> call, List<KafkaCommit> commits) {
     var asked = call.body();
     ServingCluster cluster = call.seat().cluster();
-    if (!new AuthorizationContext(call.rights(), Action.CONSUME).coversGroup(cluster.name(), asked.groupId())) {
+    if (!new AuthorizationContext(call.rights(), Action.CONSUME)
+        .coversGroup(cluster.name(), asked.groupId())) {
       return _ -> Errors.GROUP_AUTHORIZATION_FAILED;
     }
     ProducerKey producer = new ProducerKey(asked.producerId(), asked.producerEpoch());
@@ -95,7 +96,8 @@ final class TxnOffsetCommit implements Handler<TxnOffsetCommitRequestData> {
             call.useCases()
                 .groupOffsets(call.rights())
                 .hold(cluster, request, producer, given.number()))) {
-      case ServiceResult.Refused<CommitOutcome>(ServiceError refusal) -> _ -> GroupErrors.of(refusal.code());
+      case ServiceResult.Refused<CommitOutcome>(ServiceError refusal) ->
+          _ -> GroupErrors.of(refusal.code());
       // Producers know fewer errors of groups than consumers do.
       case ServiceResult.Ok<CommitOutcome>(CommitOutcome outcome) ->
           i ->

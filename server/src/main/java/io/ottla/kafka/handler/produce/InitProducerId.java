@@ -1,17 +1,17 @@
 package io.ottla.kafka.handler.produce;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
-import io.ottla.state.partition.CommandResult.Ruled;
-import io.ottla.service.transaction.KafkaTransactions;
-import io.ottla.state.transaction.TransactionStep.Enter;
+import io.ottla.kafka.handler.transaction.TransactionErrors;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.ErrorCodes;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
-import io.ottla.kafka.handler.transaction.TransactionErrors;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.transaction.KafkaTransactions;
+import io.ottla.state.partition.CommandResult.Ruled;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
+import io.ottla.state.transaction.TransactionStep.Enter;
 import java.util.Optional;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
@@ -39,7 +39,8 @@ final class InitProducerId implements Handler<InitProducerIdRequestData> {
     return new Response.Ready(
         new InitProducerIdResponse(
             switch (call.useCases().allocateProducerId(call.rights()).allocate(cluster)) {
-              case ServiceResult.Ok<Long>(Long id) -> answer.setProducerId(id).setProducerEpoch((short) 0);
+              case ServiceResult.Ok<Long>(Long id) ->
+                  answer.setProducerId(id).setProducerEpoch((short) 0);
               case ServiceResult.Refused<Long>(ServiceError refusal) ->
                   answer.setErrorCode(errorOf(refusal.code()).code());
             }));

@@ -1,13 +1,13 @@
 package io.ottla.kafka.handler.produce;
 
-import io.ottla.service.produce.AppendBatches.Batch;
-import io.ottla.service.produce.PendingBatches;
-import io.ottla.state.producer.BatchSequence;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.OldestBatches;
 import io.ottla.kafka.request.Response;
+import io.ottla.service.produce.AppendBatches.Batch;
+import io.ottla.service.produce.PendingBatches;
+import io.ottla.state.producer.BatchSequence;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -1,21 +1,21 @@
 package io.ottla.kafka.handler.produce;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.service.produce.AppendBatches;
-import io.ottla.service.produce.AppendBatches.Batch;
-import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
-import io.ottla.service.transaction.KafkaTransactions.WriteLeave;
+import io.ottla.kafka.handler.transaction.TransactionErrors;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.ErrorCodes;
 import io.ottla.kafka.request.ListenerBroker;
-import io.ottla.kafka.handler.transaction.TransactionErrors;
 import io.ottla.kafka.wire.Records;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.produce.AppendBatches;
+import io.ottla.service.produce.AppendBatches.Batch;
+import io.ottla.service.transaction.KafkaTransactions.WriteLeave;
+import io.ottla.state.metadata.Topic;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.storage.record.BatchValidationResult;
 import io.ottla.storage.record.BatchValidationResult.Fault;
 import io.ottla.storage.record.RecordBatch;
-import io.ottla.state.metadata.Topic;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
@@ -47,7 +47,8 @@ final class ProduceCheck {
   private record GroupWriter(int dataGroup, ProducerKey producer) {}
 
   /** The topic whose partitions are checked, or the reason why none of them can be written to. */
-  private ServiceResult<Topic> topic = ServiceResult.refused(ErrorCode.TOPIC_NOT_FOUND, "no topic is named");
+  private ServiceResult<Topic> topic =
+      ServiceResult.refused(ErrorCode.TOPIC_NOT_FOUND, "no topic is named");
 
   ProduceCheck(Call<ProduceRequestData> call) {
     this.call = call;
@@ -108,7 +109,8 @@ final class ProduceCheck {
     return switch (append.check(found, bytes, version >= ZSTD)) {
       case BatchValidationResult.Sound sound when bytes != null ->
           inTransaction(new Batch(found, number, bytes, sound), dataGroup);
-      case BatchValidationResult.Sound _ -> throw new IllegalStateException("no batch cannot be sound");
+      case BatchValidationResult.Sound _ ->
+          throw new IllegalStateException("no batch cannot be sound");
       case BatchValidationResult.Refused(Fault fault, List<Integer> recordIndexes, String detail) ->
           new Checked.Refused(errorOf(fault), detail, recordIndexes, Optional.empty());
     };

@@ -1,8 +1,14 @@
 package io.ottla.kafka.handler.produce;
 
-import io.ottla.service.produce.AppendBatches.Batch;
 import io.ottla.cluster.api.BrokerEndpoint;
-import io.ottla.state.partition.LeaderReplica;
+import io.ottla.kafka.request.Call;
+import io.ottla.kafka.request.ListenerBroker;
+import io.ottla.kafka.request.OldestBatches.PartitionName;
+import io.ottla.kafka.request.RefusedBatches;
+import io.ottla.kafka.request.Response;
+import io.ottla.replication.api.ReplicationGroup.Leadership;
+import io.ottla.service.produce.AppendBatches.Batch;
+import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.CommandResult.Appended;
 import io.ottla.state.partition.CommandResult.Known;
@@ -10,18 +16,12 @@ import io.ottla.state.partition.CommandResult.NotAppended;
 import io.ottla.state.partition.CommandResult.Reason;
 import io.ottla.state.partition.CommandResult.Repeated;
 import io.ottla.state.partition.CommandResult.Unknown;
+import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.partition.PartitionReader.Range;
-import io.ottla.kafka.request.Call;
-import io.ottla.kafka.request.OldestBatches.PartitionName;
-import io.ottla.kafka.request.RefusedBatches;
-import io.ottla.kafka.request.Response;
-import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
-import io.ottla.state.metadata.Topic;
-import io.ottla.replication.api.ReplicationGroup.Leadership;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -136,7 +136,11 @@ final class ProduceResponses {
             response.setBaseOffset(baseOffset).setLogAppendTimeMs(timeMs);
         case Repeated(long baseOffset) ->
             response.setBaseOffset(baseOffset).setLogAppendTimeMs(appendTimeMs(batch, baseOffset));
-        case Known _, CommandResult.ByIds _, CommandResult.Worked _, CommandResult.Ruled _, CommandResult.Done _ ->
+        case Known _,
+            CommandResult.ByIds _,
+            CommandResult.Worked _,
+            CommandResult.Ruled _,
+            CommandResult.Done _ ->
             throw new IllegalStateException("not the answer to a batch: " + outcomes.get(i));
         case NotAppended(Reason reason, String detail) ->
             fail(response, errorOf(reason, batch.topic(), awaited.get(i)), detail);

@@ -2,15 +2,6 @@ package io.ottla.kafka.handler.share;
 
 import static io.ottla.kafka.handler.topic.Administration.kafkaId;
 
-import io.ottla.security.authorization.Action;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.memory.MemoryPool;
-import io.ottla.service.queue.Queues;
-import io.ottla.service.queue.ServedQueue;
-import io.ottla.service.queue.ShareMembers;
-import io.ottla.service.queue.ShareMembers.ShareMember;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.kafka.handler.group.GroupErrors;
 import io.ottla.kafka.handler.group.GroupOperations;
@@ -18,6 +9,15 @@ import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.platform.memory.MemoryPool;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Action;
+import io.ottla.service.queue.Queues;
+import io.ottla.service.queue.ServedQueue;
+import io.ottla.service.queue.ShareMembers;
+import io.ottla.service.queue.ShareMembers.ShareMember;
 import io.ottla.state.metadata.Topic;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -66,12 +66,14 @@ public final class ShareGroups {
   /** Returns the caller's queues, if this broker coordinates the group. */
   static ServiceResult<Queues> coordinated(Call<?> call, String group, Action action) {
     return GroupErrors.elsewhere(call.seat(), group).isPresent()
-        ? ServiceResult.refused(ErrorCode.COORDINATOR_CHANGED, "another broker coordinates the group")
+        ? ServiceResult.refused(
+            ErrorCode.COORDINATOR_CHANGED, "another broker coordinates the group")
         : ServiceResult.ok(call.useCases().queues(call.rights(), action));
   }
 
   /** Returns the value of an answer, or hands its refusal to the setters of a message. */
-  static <T> Optional<T> orError(ServiceResult<T> answer, Consumer<Short> code, Consumer<String> message) {
+  static <T> Optional<T> orError(
+      ServiceResult<T> answer, Consumer<Short> code, Consumer<String> message) {
     if (answer instanceof ServiceResult.Refused<T>(ServiceError refusal)) {
       boolean isOfTopic = refusal.code() == ErrorCode.FORBIDDEN && refusal.isInField("topic");
       code.accept(

@@ -4,13 +4,13 @@ import static io.ottla.kafka.handler.share.ShareGroups.coordinated;
 import static io.ottla.kafka.handler.share.ShareGroups.orError;
 import static io.ottla.kafka.handler.topic.Administration.kafkaId;
 
-import io.ottla.security.authorization.Action;
-import io.ottla.service.queue.QueuePartition;
-import io.ottla.service.queue.ServedQueue;
 import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Response;
+import io.ottla.security.authorization.Action;
+import io.ottla.service.queue.QueuePartition;
+import io.ottla.service.queue.ServedQueue;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Topic;
 import java.util.LinkedHashMap;

@@ -1,12 +1,12 @@
 package io.ottla.kafka.handler.share;
 
+import io.ottla.kafka.request.Client;
 import io.ottla.service.queue.Lease;
 import io.ottla.service.queue.QueuePartition;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.Verdict;
-import io.ottla.kafka.request.Client;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

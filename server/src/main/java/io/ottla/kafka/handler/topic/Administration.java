@@ -1,14 +1,14 @@
 package io.ottla.kafka.handler.topic;
 
-import io.ottla.security.authorization.Action;
-import io.ottla.service.admin.ClusterDescription;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ErrorDetail;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.ErrorCodes;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Action;
+import io.ottla.service.admin.ClusterDescription;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -53,7 +53,8 @@ public final class Administration {
 
   /** Returns the name of a topic if the caller may create, change and delete it. */
   static ServiceResult<String> permitted(Call<?> call, String topic) {
-    AuthorizationContext permit = new AuthorizationContext(call.client().principal().rights(), Action.OPERATE);
+    AuthorizationContext permit =
+        new AuthorizationContext(call.client().principal().rights(), Action.OPERATE);
     return permit
         .refusalOfTopic(call.seat().cluster().name(), topic, Optional.empty())
         .<ServiceResult<String>>map(ServiceResult::refused)
@@ -73,7 +74,9 @@ public final class Administration {
         .findAny()
         .map(ServiceResult::ok)
         .orElseGet(
-            () -> ServiceResult.refused(ErrorCode.FORBIDDEN, "your rights do not include this cluster"));
+            () ->
+                ServiceResult.refused(
+                    ErrorCode.FORBIDDEN, "your rights do not include this cluster"));
   }
 
   /** Returns the time after which a request begins no further change, by the process's clock. */
@@ -84,7 +87,8 @@ public final class Administration {
 
   /** Returns the refusal of the rest of a request whose time is over, of which nothing is done. */
   static <T> ServiceResult<T> timedOut() {
-    return ServiceResult.refused(ErrorCode.NOT_READY, "the time was over before it was this one's turn");
+    return ServiceResult.refused(
+        ErrorCode.NOT_READY, "the time was over before it was this one's turn");
   }
 
   /** Returns the refusal of something that a request has more than once. */

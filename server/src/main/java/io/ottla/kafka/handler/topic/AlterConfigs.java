@@ -1,11 +1,11 @@
 package io.ottla.kafka.handler.topic;
 
-import io.ottla.service.admin.ClusterDescription;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.kafka.handler.topic.SettingChanges.ResourceOutcome;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
-import io.ottla.kafka.handler.topic.SettingChanges.ResourceOutcome;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.admin.ClusterDescription;
 import io.ottla.state.metadata.TopicConfig;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterConfigsRequestData.AlterConfigsResource;

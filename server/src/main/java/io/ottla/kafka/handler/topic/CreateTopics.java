@@ -3,14 +3,14 @@ package io.ottla.kafka.handler.topic;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toList;
 
-import io.ottla.service.admin.ClusterDescription;
-import io.ottla.service.admin.TopicDescription;
-import io.ottla.service.admin.Topics;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.admin.ClusterDescription;
+import io.ottla.service.admin.TopicDescription;
+import io.ottla.service.admin.Topics;
 import io.ottla.state.metadata.TopicConfig;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -124,7 +124,8 @@ final class CreateTopics implements Handler<CreateTopicsRequestData> {
     return Optional.empty();
   }
 
-  private static ServiceResult<TopicConfig> settings(ClusterDescription cluster, CreatableTopic topic) {
+  private static ServiceResult<TopicConfig> settings(
+      ClusterDescription cluster, CreatableTopic topic) {
     ServiceResult<TopicConfig> config = ServiceResult.ok(SettingValue.usualOf(cluster));
     for (CreatableTopicConfig setting : topic.configs()) {
       // Kafka's clients write null for a value that the cluster is to choose.

@@ -1,13 +1,13 @@
 package io.ottla.kafka.handler.topic;
 
-import io.ottla.service.admin.TrimTopic;
-import io.ottla.service.admin.TrimTopic.Trimmed;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.ErrorCodes;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.admin.TrimTopic;
+import io.ottla.service.admin.TrimTopic.Trimmed;
 import io.ottla.state.metadata.Topic;
 import java.util.List;
 import java.util.Optional;

@@ -1,11 +1,11 @@
 package io.ottla.kafka.handler.topic;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.Done;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.Topic;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -71,7 +71,8 @@ final class DeleteTopics implements Handler<DeleteTopicsRequestData> {
   }
 
   /** Adds the refusal to a result, if it is one. */
-  private static DeletableTopicResult refused(DeletableTopicResult result, ServiceResult<Done> answer) {
+  private static DeletableTopicResult refused(
+      DeletableTopicResult result, ServiceResult<Done> answer) {
     return answer instanceof ServiceResult.Refused<Done>(ServiceError refusal)
         ? result
             .setErrorCode(Administration.errorOf(refusal).code())

@@ -1,12 +1,12 @@
 package io.ottla.kafka.handler.topic;
 
-import io.ottla.service.admin.ClusterDescription;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.admin.ClusterDescription;
 import io.ottla.state.metadata.TopicConfig;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -54,7 +54,8 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
                 case ServiceResult.Ok<List<DescribeConfigsResourceResult>>(
                         List<DescribeConfigsResourceResult> settings) ->
                     result.setConfigs(chosen(settings, resource.configurationKeys()));
-                case ServiceResult.Refused<List<DescribeConfigsResourceResult>>(ServiceError refusal) ->
+                case ServiceResult.Refused<List<DescribeConfigsResourceResult>>(
+                        ServiceError refusal) ->
                     result
                         .setErrorCode(errorOf(resource, refusal).code())
                         .setErrorMessage(refusal.detail());

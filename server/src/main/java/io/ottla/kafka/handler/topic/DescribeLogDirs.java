@@ -1,14 +1,14 @@
 package io.ottla.kafka.handler.topic;
 
+import io.ottla.kafka.request.Call;
+import io.ottla.kafka.request.Handler;
+import io.ottla.kafka.request.Response;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.ClusterDescription.BrokerDescription;
 import io.ottla.service.admin.TopicDescription;
 import io.ottla.service.admin.TopicDescription.PartitionDescription;
 import io.ottla.service.admin.TopicDescription.ReplicaDescription;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.kafka.request.Call;
-import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.Response;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;

@@ -1,12 +1,12 @@
 package io.ottla.kafka.handler.topic;
 
-import io.ottla.security.authorization.Action;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.kafka.request.Call;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Action;
 import io.ottla.service.queue.Queues;
 import io.ottla.service.queue.ServedQueue;
-import io.ottla.kafka.request.Call;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import java.time.Duration;
 import java.time.format.DateTimeParseException;
@@ -49,7 +49,8 @@ final class GroupSettings {
   static List<DescribeConfigsResourceResult> describe(Call<?> call, String name) {
     List<DescribeConfigsResourceResult> all = new ArrayList<>();
     Queues queues = call.useCases().queues(call.rights(), Action.DESCRIBE);
-    if (queues.find(call.seat().cluster(), name) instanceof ServiceResult.Ok<ServedQueue>(var found)) {
+    if (queues.find(call.seat().cluster(), name)
+        instanceof ServiceResult.Ok<ServedQueue>(var found)) {
       for (var text : texts(found.queue().settings()).entrySet()) {
         var one =
             new DescribeConfigsResourceResult().setName(text.getKey()).setValue(text.getValue());
@@ -65,7 +66,8 @@ final class GroupSettings {
     try {
       var _ = changed(USUAL, asked);
     } catch (IllegalArgumentException | DateTimeParseException | ArithmeticException e) {
-      return ServiceResult.refused(ServiceError.invalid("settings", ServiceError.repeated(e.getMessage())));
+      return ServiceResult.refused(
+          ServiceError.invalid("settings", ServiceError.repeated(e.getMessage())));
     }
     Queues queues = call.useCases().queues(call.rights(), Action.OPERATE);
     return isTrial

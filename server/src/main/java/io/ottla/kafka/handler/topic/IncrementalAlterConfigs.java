@@ -1,13 +1,13 @@
 package io.ottla.kafka.handler.topic;
 
-import io.ottla.service.admin.ClusterDescription;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ErrorCode;
+import io.ottla.kafka.handler.topic.SettingChanges.ResourceOutcome;
+import io.ottla.kafka.handler.topic.TopicSetting.Shown;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
-import io.ottla.kafka.handler.topic.SettingChanges.ResourceOutcome;
-import io.ottla.kafka.handler.topic.TopicSetting.Shown;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.admin.ClusterDescription;
 import io.ottla.state.metadata.TopicConfig;
 import java.util.Arrays;
 import java.util.HashSet;

@@ -1,12 +1,12 @@
 package io.ottla.kafka.handler.topic;
 
+import io.ottla.kafka.request.Call;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.TopicDescription;
 import io.ottla.service.admin.Topics;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.Done;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.kafka.request.Call;
 import io.ottla.state.metadata.TopicConfig;
 import java.util.Optional;
 import java.util.OptionalDouble;

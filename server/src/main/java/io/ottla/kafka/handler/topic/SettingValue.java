@@ -1,7 +1,7 @@
 package io.ottla.kafka.handler.topic;
 
-import io.ottla.service.admin.ClusterDescription;
 import io.ottla.kafka.handler.topic.TopicSetting.Shown;
+import io.ottla.service.admin.ClusterDescription;
 import io.ottla.state.metadata.TopicConfig;
 import java.util.List;
 

@@ -1,7 +1,7 @@
 package io.ottla.kafka.handler.topic;
 
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.TopicConfig;
 import java.util.function.Function;
 

@@ -3,14 +3,14 @@ package io.ottla.kafka.handler.topic;
 import static java.util.stream.Collectors.joining;
 import static java.util.stream.Collectors.toSet;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.kafka.handler.topic.TopicSetting.Setter;
 import io.ottla.kafka.handler.topic.TopicSetting.Shown;
-import io.ottla.storage.record.Compression;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.TimestampType;
 import io.ottla.state.metadata.TopicConfig;
+import io.ottla.storage.record.Compression;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -155,7 +155,8 @@ final class TopicSettings {
     TopicSetting setting = BY_NAME.get(name);
     return setting == null
         ? ServiceResult.refused(
-            ServiceError.invalid("config", ServiceError.repeated(name) + " is no setting of topics"))
+            ServiceError.invalid(
+                "config", ServiceError.repeated(name) + " is no setting of topics"))
         : ServiceResult.ok(setting);
   }
 
@@ -224,7 +225,8 @@ final class TopicSettings {
   private static ServiceResult<TopicConfig> withTimestampType(TopicConfig before, String value) {
     return switch (value) {
       case CREATE_TIME -> ServiceResult.ok(before.withTimestampType(TimestampType.CREATE_TIME));
-      case LOG_APPEND_TIME -> ServiceResult.ok(before.withTimestampType(TimestampType.LOG_APPEND_TIME));
+      case LOG_APPEND_TIME ->
+          ServiceResult.ok(before.withTimestampType(TimestampType.LOG_APPEND_TIME));
       default ->
           ServiceResult.refused(
               TopicSetting.bad("message.timestamp.type", "must be CreateTime or LogAppendTime"));

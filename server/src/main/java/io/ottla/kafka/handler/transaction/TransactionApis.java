@@ -1,17 +1,17 @@
 package io.ottla.kafka.handler.transaction;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
-import io.ottla.state.partition.CommandResult.Ruled;
-import io.ottla.state.transaction.TransactionStep.Finish;
-import io.ottla.state.transaction.TransactionStep.JoinGroups;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.ErrorCodes;
 import io.ottla.kafka.request.Response;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.CommandResult.Ruled;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
+import io.ottla.state.transaction.TransactionStep.Finish;
+import io.ottla.state.transaction.TransactionStep.JoinGroups;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -67,7 +67,8 @@ public final class TransactionApis {
         switch (found) {
           case ServiceResult.Ok<Topic>(Topic known) when known.hasPartition(partition) ->
               groups.add(known.groupOfPartition().get(partition));
-          case ServiceResult.Refused<Topic>(ServiceError refusal) when !refusal.code().retriable() ->
+          case ServiceResult.Refused<Topic>(ServiceError refusal)
+              when !refusal.code().retriable() ->
               result.setPartitionErrorCode(ErrorCodes.of(refusal.code()).code());
           default -> result.setPartitionErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
         }

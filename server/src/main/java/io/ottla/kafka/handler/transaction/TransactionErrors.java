@@ -1,14 +1,14 @@
 package io.ottla.kafka.handler.transaction;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.state.partition.CommandResult.Ruled;
-import io.ottla.service.transaction.KafkaTransactions.WriteLeave;
-import io.ottla.state.transaction.TransactionResult;
 import io.ottla.kafka.request.ErrorCodes;
 import io.ottla.kafka.request.ListenerBroker;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.coordinator.GroupCoordinators;
+import io.ottla.service.transaction.KafkaTransactions.WriteLeave;
+import io.ottla.state.partition.CommandResult.Ruled;
+import io.ottla.state.transaction.TransactionResult;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -17,7 +17,8 @@ public final class TransactionErrors {
   private TransactionErrors() {}
 
   /** Takes a step if this broker coordinates the id. */
-  public static ServiceResult<Ruled> atCoordinator(ListenerBroker seat, String id, Supplier<ServiceResult<Ruled>> step) {
+  public static ServiceResult<Ruled> atCoordinator(
+      ListenerBroker seat, String id, Supplier<ServiceResult<Ruled>> step) {
     return seat.leads(GroupCoordinators.dataGroupOf(id, seat.cluster().coordinators()))
         ? step.get()
         : ServiceResult.refused(ErrorCode.NO_LEADER, "another broker coordinates the id");

@@ -1,14 +1,14 @@
 package io.ottla.kafka.handler.transaction;
 
-import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.kafka.request.Call;
+import io.ottla.kafka.request.Response;
+import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.transaction.DescribeTransactions;
 import io.ottla.service.transaction.DescribeTransactions.HeldPartition;
 import io.ottla.state.transaction.TransactionTable;
 import io.ottla.state.transaction.TransactionalId;
-import io.ottla.kafka.request.Call;
-import io.ottla.kafka.request.Response;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -1,19 +1,19 @@
 package io.ottla.service.admin.backup;
 
-import io.ottla.storage.archive.BackupHeader;
-import io.ottla.storage.archive.BackupHeader.BackedUpRange;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.service.coordinator.CoordinatorErrors;
+import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.runtime.Cluster;
-import io.ottla.cluster.api.DataGroup;
-import io.ottla.state.partition.CommandResult;
-import io.ottla.state.partition.PartitionReader;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
+import io.ottla.state.partition.CommandResult;
+import io.ottla.state.partition.PartitionReader;
+import io.ottla.storage.archive.BackupHeader;
+import io.ottla.storage.archive.BackupHeader.BackedUpRange;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -49,7 +49,8 @@ final class BackupBoundary {
       List<BackedUpRange> ranges = new ArrayList<>();
       for (int partition = 0; partition < topic.partitions(); partition++) {
         int number = partition;
-        ServiceResult<BackedUpRange> range = LeaderRetry.in(cluster, () -> range(cluster, topic, number));
+        ServiceResult<BackedUpRange> range =
+            LeaderRetry.in(cluster, () -> range(cluster, topic, number));
         switch (range) {
           case ServiceResult.Ok<BackedUpRange>(BackedUpRange found) -> ranges.add(found);
           case ServiceResult.Refused<BackedUpRange>(ServiceError refusal) -> {

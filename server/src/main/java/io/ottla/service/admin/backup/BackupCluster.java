@@ -1,14 +1,14 @@
 package io.ottla.service.admin.backup;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.service.coordinator.CoordinatorErrors;
+import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
-import io.ottla.cluster.api.DataGroup;
-import io.ottla.cluster.api.LeaderQuery;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupTable;
 import io.ottla.state.metadata.Topic;
@@ -57,7 +57,8 @@ public final class BackupCluster {
       ServiceResult<ClusterBackup> opened =
           switch (deployment.readyCluster(Optional.of(request.cluster()))) {
             case ServiceResult.Ok<Cluster>(Cluster cluster) -> open(cluster, request);
-            case ServiceResult.Refused<Cluster>(ServiceError refusal) -> ServiceResult.refused(refusal);
+            case ServiceResult.Refused<Cluster>(ServiceError refusal) ->
+                ServiceResult.refused(refusal);
           };
       isOpen = opened instanceof ServiceResult.Ok<ClusterBackup>;
       return opened;
@@ -73,8 +74,10 @@ public final class BackupCluster {
       throws InterruptedException {
     try (CommitPause pause = new CommitPause(cluster)) {
       return switch (pause.begin().then(_ -> LeaderRetry.in(cluster, () -> namedGroups(cluster)))) {
-        case ServiceResult.Ok<List<Group>>(List<Group> groups) -> open(cluster, groups, request, pause);
-        case ServiceResult.Refused<List<Group>>(ServiceError refusal) -> ServiceResult.refused(refusal);
+        case ServiceResult.Ok<List<Group>>(List<Group> groups) ->
+            open(cluster, groups, request, pause);
+        case ServiceResult.Refused<List<Group>>(ServiceError refusal) ->
+            ServiceResult.refused(refusal);
       };
     }
   }
@@ -84,7 +87,8 @@ public final class BackupCluster {
     for (DataGroup dataGroup : cluster.dataGroups()) {
       Optional<GroupTable> led = dataGroup.ask(new LeaderQuery.ConsumerGroups());
       if (led.isEmpty()) {
-        return ServiceResult.refused(CoordinatorErrors.noLeader("data group " + dataGroup.number()));
+        return ServiceResult.refused(
+            CoordinatorErrors.noLeader("data group " + dataGroup.number()));
       }
       led.get().groups().stream().filter(one -> !one.isOfOneAlone()).forEach(named::add);
     }
@@ -111,7 +115,8 @@ public final class BackupCluster {
         return ServiceResult.refused(
             ServiceError.of(
                     ErrorCode.TOPIC_NOT_FOUND,
-                    "cluster %s has no topic %s".formatted(cluster.name(), ServiceError.repeated(name)))
+                    "cluster %s has no topic %s"
+                        .formatted(cluster.name(), ServiceError.repeated(name)))
                 .inField("topics"));
       }
       if (topic.get().internal()) {

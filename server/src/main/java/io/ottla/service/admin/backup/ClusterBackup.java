@@ -1,29 +1,29 @@
 package io.ottla.service.admin.backup;
 
+import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.LeaderOffsets;
+import io.ottla.cluster.api.LeaderQuery;
+import io.ottla.cluster.runtime.Cluster;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.group.decision.LogBounds;
+import io.ottla.state.group.model.CommittedOffset;
+import io.ottla.state.group.model.Group;
+import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.PartitionId;
+import io.ottla.state.partition.PartitionRead;
+import io.ottla.state.partition.PartitionReader;
+import io.ottla.state.producer.IdWindow;
 import io.ottla.storage.archive.BackupHeader;
 import io.ottla.storage.archive.BackupHeader.BackedUpRange;
 import io.ottla.storage.archive.BackupWriter;
 import io.ottla.storage.archive.GroupCommits;
 import io.ottla.storage.archive.GroupCommits.BackedUpCommit;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.cluster.api.LeaderOffsets;
-import io.ottla.cluster.runtime.Cluster;
-import io.ottla.state.producer.IdWindow;
-import io.ottla.cluster.api.DataGroup;
-import io.ottla.cluster.api.LeaderQuery;
-import io.ottla.state.partition.PartitionId;
-import io.ottla.state.partition.PartitionRead;
-import io.ottla.state.partition.PartitionReader;
-import io.ottla.state.group.decision.LogBounds;
-import io.ottla.state.group.model.CommittedOffset;
-import io.ottla.state.group.model.Group;
-import io.ottla.state.group.model.TopicPartition;
 import io.ottla.storage.log.LogTransactions.TransactionRange;
 import io.ottla.storage.record.BatchPatch;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
-import io.ottla.state.metadata.Topic;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -315,8 +315,7 @@ public final class ClusterBackup implements AutoCloseable {
       Topic topic = topics.get(index);
       for (int partition = 0; partition < topic.partitions(); partition++) {
         long endOffset = heading.topics().get(index).partitions().get(partition).endOffset();
-        var question =
-            new LeaderQuery.IdsBelow(new PartitionId(topic.id(), partition), endOffset);
+        var question = new LeaderQuery.IdsBelow(new PartitionId(topic.id(), partition), endOffset);
         for (IdWindow.Snapshot piece : askLeader(topic, partition, question)) {
           writer.ids(index, partition, piece.toBytes());
           pace.took(piece.sizeBytes());

@@ -1,17 +1,17 @@
 package io.ottla.service.admin.backup;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.Done;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.service.coordinator.CoordinatorErrors;
-import io.ottla.cluster.api.LeaderRetry;
-import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery.ReportTransactions;
 import io.ottla.cluster.api.LeaderQuery.TransactionReport;
-import io.ottla.state.partition.DataCommand.OfTransaction;
+import io.ottla.cluster.api.LeaderRetry;
+import io.ottla.cluster.runtime.Cluster;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.state.partition.CommandResult;
+import io.ottla.state.partition.DataCommand.OfTransaction;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.transaction.TransactionCommand.PauseCommits;
 import io.ottla.storage.log.LogTransactions.TransactionRange;
@@ -52,11 +52,14 @@ final class CommitPause implements AutoCloseable {
               }
               for (DataGroup group : cluster.dataGroups()) {
                 paused.add(group);
-                if (!group.submit(new PauseCommits(LONGEST.toMillis())).equals(CommandResult.DONE)) {
+                if (!group
+                    .submit(new PauseCommits(LONGEST.toMillis()))
+                    .equals(CommandResult.DONE)) {
                   return notNow();
                 }
               }
-              return reports(report -> report.owedBytes() == 0).then(_ -> ServiceResult.ok(Done.DONE));
+              return reports(report -> report.owedBytes() == 0)
+                  .then(_ -> ServiceResult.ok(Done.DONE));
             });
   }
 
@@ -104,7 +107,8 @@ final class CommitPause implements AutoCloseable {
                 cluster.dataGroup(reports.size() + 1).ask(new ReportTransactions(true));
             if (report.filter(isAwaited).isEmpty()) {
               return report.isEmpty()
-                  ? ServiceResult.refused(CoordinatorErrors.noLeader("data group " + (reports.size() + 1)))
+                  ? ServiceResult.refused(
+                      CoordinatorErrors.noLeader("data group " + (reports.size() + 1)))
                   : notNow();
             }
             reports.add(report.get());
@@ -115,7 +119,8 @@ final class CommitPause implements AutoCloseable {
 
   private static <T> ServiceResult<T> notNow() {
     return ServiceResult.refused(
-        ServiceError.of(ErrorCode.NO_LEADER, "the cluster's transactions did not come to rest in time")
+        ServiceError.of(
+                ErrorCode.NO_LEADER, "the cluster's transactions did not come to rest in time")
             .retrySoon());
   }
 

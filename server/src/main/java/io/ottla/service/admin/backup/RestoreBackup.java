@@ -1,12 +1,12 @@
 package io.ottla.service.admin.backup;
 
+import io.ottla.cluster.runtime.Deployment;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.storage.archive.BackupManifest;
 import io.ottla.storage.archive.BackupReader;
 import io.ottla.storage.archive.DamagedBackupException;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.cluster.runtime.Deployment;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
@@ -76,7 +76,8 @@ public final class RestoreBackup {
    *
    * @throws IOException if {@code in} fails. Nothing was restored then
    */
-  public ServiceResult<Restored> restore(RestoreRequest request, InputStream in) throws IOException {
+  public ServiceResult<Restored> restore(RestoreRequest request, InputStream in)
+      throws IOException {
     if (!running.compareAndSet(false, true)) {
       return ServiceResult.refused(
           ErrorCode.BACKUP_RUNNING, "a restore is running already, and there is one at a time");

@@ -1,15 +1,15 @@
 package io.ottla.service.admin.backup;
 
-import io.ottla.storage.archive.GroupCommits;
-import io.ottla.storage.archive.GroupCommits.BackedUpCommit;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.cluster.runtime.Cluster;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.CrossCoordinatorRequests.RestoredCommit;
 import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.cluster.runtime.Cluster;
 import io.ottla.state.group.GroupRequest.Target;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.TopicPartition;
+import io.ottla.storage.archive.GroupCommits;
+import io.ottla.storage.archive.GroupCommits.BackedUpCommit;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -94,7 +94,8 @@ final class RestoreCommits {
     return groups.size();
   }
 
-  private static void await(CompletableFuture<ServiceResult<?>> commit) throws RestoreRejectedException {
+  private static void await(CompletableFuture<ServiceResult<?>> commit)
+      throws RestoreRejectedException {
     try {
       if (commit.join() instanceof ServiceResult.Refused<?>(ServiceError refusal)) {
         throw new RestoreRejectedException(refusal);

@@ -1,12 +1,12 @@
 package io.ottla.service.admin.backup;
 
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
-import io.ottla.state.partition.DataCommand.OfPartition;
+import io.ottla.cluster.runtime.Cluster;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.state.partition.CommandResult;
+import io.ottla.state.partition.DataCommand.OfPartition;
 import io.ottla.state.partition.PartitionId;
 import java.io.InterruptedIOException;
 import java.time.Duration;
@@ -53,7 +53,8 @@ final class RestoreEntries {
               case CommandResult.Done _ -> "";
               case CommandResult.Unknown(String why) -> why;
               case CommandResult.NotAppended refused -> reasonToRepeat(refused);
-              case CommandResult other -> throw new IllegalStateException("a restore gave " + other);
+              case CommandResult other ->
+                  throw new IllegalStateException("a restore gave " + other);
             };
         if (reason.isEmpty()) {
           return;
@@ -86,7 +87,8 @@ final class RestoreEntries {
   }
 
   /** Checks the invariant of a restore: the store refuses no batch at its old offset. */
-  private static String reasonToRepeat(CommandResult.NotAppended refused) throws RestoreRejectedException {
+  private static String reasonToRepeat(CommandResult.NotAppended refused)
+      throws RestoreRejectedException {
     return switch (refused.reason()) {
       case NO_SUCH_PARTITION -> throw abandoned(); // the view here may not show it yet
       case INVALID_BATCH, DOES_NOT_APPLY ->

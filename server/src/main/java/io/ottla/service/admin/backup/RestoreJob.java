@@ -1,32 +1,32 @@
 package io.ottla.service.admin.backup;
 
-import io.ottla.storage.archive.BackupContent;
-import io.ottla.storage.archive.BackupHeader;
-import io.ottla.storage.archive.BackupHeader.BackedUpRange;
-import io.ottla.storage.archive.BackupManifest;
-import io.ottla.storage.archive.GroupCommits;
-import io.ottla.service.admin.Clusters;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
-import io.ottla.state.producer.CorruptEntryException;
-import io.ottla.state.producer.IdWindow;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.admin.Clusters;
+import io.ottla.service.coordinator.GroupCoordinators;
+import io.ottla.state.group.decision.LogBounds;
+import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.MetadataCommand;
+import io.ottla.state.metadata.MetadataResult;
+import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.DataCommand.AppendAt;
 import io.ottla.state.partition.DataCommand.RestoreIds;
 import io.ottla.state.partition.DataCommand.RestorePartition;
 import io.ottla.state.partition.DataCommand.TrimFront;
 import io.ottla.state.partition.PartitionConfig;
-import io.ottla.state.group.decision.LogBounds;
-import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.producer.CorruptEntryException;
+import io.ottla.state.producer.IdWindow;
+import io.ottla.storage.archive.BackupContent;
+import io.ottla.storage.archive.BackupHeader;
+import io.ottla.storage.archive.BackupHeader.BackedUpRange;
+import io.ottla.storage.archive.BackupManifest;
+import io.ottla.storage.archive.GroupCommits;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
-import io.ottla.state.metadata.ClusterView;
-import io.ottla.state.metadata.MetadataCommand;
-import io.ottla.state.metadata.MetadataResult;
-import io.ottla.state.metadata.Topic;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -128,7 +128,8 @@ final class RestoreJob implements BackupContent, AutoCloseable {
       case ServiceResult.Ok<Cluster>(Cluster cluster) -> {
         if (!cluster.provesView()) {
           throw new RestoreRejectedException(
-              ServiceError.of(ErrorCode.NOT_READY, "cluster " + name + " is not ready").retrySoon());
+              ServiceError.of(ErrorCode.NOT_READY, "cluster " + name + " is not ready")
+                  .retrySoon());
         }
         return cluster;
       }
@@ -172,7 +173,8 @@ final class RestoreJob implements BackupContent, AutoCloseable {
   private static <T> T value(ServiceResult<T> answer) throws RestoreRejectedException {
     return switch (answer) {
       case ServiceResult.Ok<T>(T value) -> value;
-      case ServiceResult.Refused<T>(ServiceError refusal) -> throw new RestoreRejectedException(refusal);
+      case ServiceResult.Refused<T>(ServiceError refusal) ->
+          throw new RestoreRejectedException(refusal);
     };
   }
 

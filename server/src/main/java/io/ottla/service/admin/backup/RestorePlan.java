@@ -1,10 +1,9 @@
 package io.ottla.service.admin.backup;
 
-import io.ottla.storage.archive.BackupHeader;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.cluster.runtime.Cluster;
-import io.ottla.storage.record.Compression;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.MetadataCodec;
 import io.ottla.state.metadata.MetadataCommand;
@@ -12,7 +11,8 @@ import io.ottla.state.metadata.Names;
 import io.ottla.state.metadata.TimestampType;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
-import io.ottla.replication.api.ReplicationGroup;
+import io.ottla.storage.archive.BackupHeader;
+import io.ottla.storage.record.Compression;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -44,8 +44,7 @@ record RestorePlan(List<Optional<Topic>> topics) {
    * @throws RestoreRejectedException if the request does not fit the backup, or a topic exists
    *     already
    */
-  static RestorePlan of(
-      Cluster cluster, BackupHeader heading, RestoreBackup.RestoreRequest request)
+  static RestorePlan of(Cluster cluster, BackupHeader heading, RestoreBackup.RestoreRequest request)
       throws RestoreRejectedException {
     Set<String> wanted = new HashSet<>(request.topics());
     heading.topics().forEach(topic -> wanted.remove(topic.name()));

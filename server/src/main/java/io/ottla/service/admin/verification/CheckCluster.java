@@ -1,15 +1,15 @@
 package io.ottla.service.admin.verification;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.service.admin.verification.ClusterCheck.PartitionCheck;
 import io.ottla.cluster.runtime.Broker;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.ClusterDataGroup;
 import io.ottla.cluster.runtime.Deployment;
-import io.ottla.state.partition.SegmentSource;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.admin.verification.ClusterCheck.PartitionCheck;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.SegmentSource;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

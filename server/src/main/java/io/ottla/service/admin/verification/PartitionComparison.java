@@ -2,12 +2,12 @@ package io.ottla.service.admin.verification;
 
 import io.ottla.service.admin.verification.ClusterCheck.Damage;
 import io.ottla.service.admin.verification.ClusterCheck.PartitionCheck;
+import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.SegmentSource;
 import io.ottla.state.partition.SegmentSource.Layout;
 import io.ottla.storage.segment.DamagedRange;
 import io.ottla.storage.segment.SegmentDigest;
 import io.ottla.storage.segment.SegmentSummary;
-import io.ottla.state.metadata.Topic;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,15 +1,15 @@
 package io.ottla.service.consumer.kafka;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.Done;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.service.consumer.DeleteGroup;
-import io.ottla.service.coordinator.CoordinatorRuntime;
-import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.consumer.DeleteGroup;
+import io.ottla.service.coordinator.CoordinatorRuntime;
+import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.classic.ClassicDescription;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupHeader;

@@ -1,16 +1,16 @@
 package io.ottla.service.consumer.kafka;
 
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.cluster.api.LeaderRetry;
+import io.ottla.cluster.api.PartitionWaiters.Waiter;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.ConsumerRegistration;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.CoordinatorRuntime.DecisionContext;
 import io.ottla.service.coordinator.CoordinatorRuntime.GrantedValue;
 import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.cluster.api.LeaderRetry;
-import io.ottla.cluster.api.PartitionWaiters.Waiter;
-import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.state.group.ConsumerHeartbeatResult;
 import io.ottla.state.group.ConsumerRequest;
 import io.ottla.state.group.ConsumerRequest.Matches;
@@ -57,8 +57,8 @@ public final class GroupMembership {
    *
    * @throws InterruptedException if the process stops
    */
-  public ServiceResult<ClassicReply<Joined>> join(ServingCluster cluster, ClassicRequest.Join request)
-      throws InterruptedException {
+  public ServiceResult<ClassicReply<Joined>> join(
+      ServingCluster cluster, ClassicRequest.Join request) throws InterruptedException {
     List<String> topics =
         request.protocols().stream().flatMap(protocol -> protocol.topics().stream()).toList();
     Optional<ServiceError> refusal = refusalToRead(cluster, request.group(), topics);
@@ -76,8 +76,8 @@ public final class GroupMembership {
    *
    * @throws InterruptedException if the process stops
    */
-  public ServiceResult<ClassicReply<Synced>> sync(ServingCluster cluster, ClassicRequest.Sync request)
-      throws InterruptedException {
+  public ServiceResult<ClassicReply<Synced>> sync(
+      ServingCluster cluster, ClassicRequest.Sync request) throws InterruptedException {
     Optional<ServiceError> forbidden = forbidden(cluster, request);
     return forbidden.isPresent()
         ? ServiceResult.refused(forbidden.get())
@@ -135,7 +135,8 @@ public final class GroupMembership {
   }
 
   /** Removes members from their group. */
-  public ServiceResult<ClassicReply<Left>> leave(ServingCluster cluster, ClassicRequest.Leave request) {
+  public ServiceResult<ClassicReply<Left>> leave(
+      ServingCluster cluster, ClassicRequest.Leave request) {
     return decide(cluster, request, s -> s.classic().leave(request, s.topics(), s.nowMs()));
   }
 
@@ -204,7 +205,8 @@ public final class GroupMembership {
                     nowMs.set(scene.nowMs());
                     return ask.apply(scene, ticket);
                   });
-          if (!(answer instanceof ServiceResult.Ok<ClassicReply<T>>(Waiting<T>(Ticket _, long untilMs)))) {
+          if (!(answer
+              instanceof ServiceResult.Ok<ClassicReply<T>>(Waiting<T>(Ticket _, long untilMs)))) {
             return answer;
           }
           long waitMs = Math.clamp(untilMs - nowMs.get(), 1, MOST_WAIT_MS);

@@ -1,23 +1,19 @@
 package io.ottla.service.consumer.kafka;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.service.coordinator.ConsumerLookup;
-import io.ottla.service.coordinator.ConsumerRegistration;
-import io.ottla.service.coordinator.CoordinatorRuntime;
-import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.service.coordinator.CoordinatorErrors;
+import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderOffsets;
 import io.ottla.cluster.api.LeaderRetry;
-import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
-import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
-import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
-import io.ottla.state.partition.CommandResult;
-import io.ottla.state.transaction.OpenTransactions.HeldOffsets;
-import io.ottla.state.transaction.TransactionCommand.HoldOffsets;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
+import io.ottla.service.coordinator.ConsumerLookup;
+import io.ottla.service.coordinator.ConsumerRegistration;
+import io.ottla.service.coordinator.CoordinatorErrors;
+import io.ottla.service.coordinator.CoordinatorRuntime;
+import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.classic.ClassicGroupError;
 import io.ottla.state.group.classic.ClassicReply;
 import io.ottla.state.group.classic.ClassicReply.Acknowledged;
@@ -31,6 +27,10 @@ import io.ottla.state.group.model.GroupRecord;
 import io.ottla.state.group.model.GroupView;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.CommandResult;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
+import io.ottla.state.transaction.OpenTransactions.HeldOffsets;
+import io.ottla.state.transaction.TransactionCommand.HoldOffsets;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -159,7 +159,8 @@ public final class GroupOffsets {
                               .submit(new HoldOffsets(producer, number, held.get()))
                               .equals(CommandResult.DONE)
                           ? mayCommit(runner, commit)
-                          : ServiceResult.refused(ErrorCode.NOT_READY, "the offsets are not held yet");
+                          : ServiceResult.refused(
+                              ErrorCode.NOT_READY, "the offsets are not held yet");
                     }));
   }
 
@@ -279,7 +280,8 @@ public final class GroupOffsets {
           Optional<GroupView> groups = coordinators.of(cluster, group).groups();
           return groups.isEmpty()
               ? ServiceResult.refused(CoordinatorErrors.noCoordinator(cluster, group))
-              : ServiceResult.ok(named(cluster, groups.get().group(group).orElse(Group.empty(group))));
+              : ServiceResult.ok(
+                  named(cluster, groups.get().group(group).orElse(Group.empty(group))));
         });
   }
 

@@ -1,18 +1,19 @@
 package io.ottla.service.consumer.offset;
 
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.cluster.api.LeaderOffsets;
+import io.ottla.cluster.api.LeaderRetry;
+import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.platform.metrics.Histogram;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
+import io.ottla.service.consumer.offset.CommitResult.Committed;
 import io.ottla.service.coordinator.ConsumerLookup;
 import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
+import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.CoordinatorRuntime.DecisionContext;
 import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.service.coordinator.CoordinatorErrors;
-import io.ottla.cluster.api.LeaderOffsets;
-import io.ottla.cluster.api.LeaderRetry;
-import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
-import io.ottla.service.consumer.offset.CommitResult.Committed;
-import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.state.group.GroupReply;
 import io.ottla.state.group.GroupRequest;
 import io.ottla.state.group.GroupRequest.Target;
@@ -22,7 +23,6 @@ import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.GroupView;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.Topic;
-import io.ottla.platform.metrics.Histogram;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;
@@ -128,7 +128,8 @@ public final class CommitOffsets {
   private ServiceResult<PlannedCommit> planCursor(FoundConsumer found, String text) {
     Optional<Cursor> cursor = Cursor.decode(text);
     if (cursor.isEmpty()) {
-      return ServiceResult.refused(ServiceError.invalid("cursor", "the cursor is not one that an answer gave"));
+      return ServiceResult.refused(
+          ServiceError.invalid("cursor", "the cursor is not one that an answer gave"));
     }
     var commit =
         new GroupRequest.CommitCursor(found.consumer().group(), found.memberId(), cursor.get());
@@ -140,7 +141,8 @@ public final class CommitOffsets {
             s -> s.coordinator().commit(commit, s.topics(), s.bounds(), s.nowMs())));
   }
 
-  private ServiceResult<PlannedCommit> planOffsets(FoundConsumer found, List<PartitionOffset> offsets) {
+  private ServiceResult<PlannedCommit> planOffsets(
+      FoundConsumer found, List<PartitionOffset> offsets) {
     return LeaderRetry.in(
             found.cluster(), () -> targets(offsets, name -> topicOf(found, runner(found), name)))
         .then(
@@ -170,7 +172,8 @@ public final class CommitOffsets {
     }
     Optional<GroupView> groups = runner.groups();
     if (groups.isEmpty()) {
-      return ServiceResult.refused(CoordinatorErrors.noCoordinator(found.cluster(), found.consumer().group()));
+      return ServiceResult.refused(
+          CoordinatorErrors.noCoordinator(found.cluster(), found.consumer().group()));
     }
     List<String> subscribed =
         groups
@@ -182,7 +185,8 @@ public final class CommitOffsets {
     return subscribed.size() == 1
         ? found.topic(subscribed.getFirst())
         : ServiceResult.refused(
-            ServiceError.invalid("topic", "topic is required: the consumer does not have exactly one"));
+            ServiceError.invalid(
+                "topic", "topic is required: the consumer does not have exactly one"));
   }
 
   /**

@@ -1,28 +1,28 @@
 package io.ottla.service.consumer.offset;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
+import io.ottla.cluster.api.AuthorizationContext;
+import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.LeaderOffsets;
+import io.ottla.cluster.api.LeaderRetry;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.cluster.api.TopicsSnapshot;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.consumer.offset.OffsetsResult.PartitionProgress;
 import io.ottla.service.coordinator.ConsumerLookup;
 import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
+import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.CoordinatorRuntime.GroupPositions;
 import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.service.coordinator.CoordinatorErrors;
-import io.ottla.cluster.api.LeaderOffsets;
-import io.ottla.cluster.api.LeaderRetry;
-import io.ottla.service.consumer.offset.OffsetsResult.PartitionProgress;
-import io.ottla.cluster.api.DataGroup;
-import io.ottla.cluster.api.AuthorizationContext;
-import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.api.TopicDirectory;
-import io.ottla.state.partition.PartitionReader;
-import io.ottla.state.partition.PartitionReader.Range;
 import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.PartitionReader;
+import io.ottla.state.partition.PartitionReader.Range;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -165,7 +165,8 @@ public final class DescribeOffsets {
           reader(bounds, partition)
               .flatMap(reader -> reader.stableRange(partition.topicId(), partition.partition()));
       if (range.isEmpty()) {
-        ServiceError refusal = CoordinatorErrors.noLeader(CoordinatorErrors.name(partition, cluster.view()));
+        ServiceError refusal =
+            CoordinatorErrors.noLeader(CoordinatorErrors.name(partition, cluster.view()));
         return ServiceResult.refused(refusal);
       }
       Optional<CommittedOffset> committed = seen.group().offset(partition);

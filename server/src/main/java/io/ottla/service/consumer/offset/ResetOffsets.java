@@ -1,20 +1,19 @@
 package io.ottla.service.consumer.offset;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.service.coordinator.ConsumerLookup;
-import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
-import io.ottla.service.coordinator.ConsumerRegistration;
-import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.cluster.api.LeaderOffsets;
 import io.ottla.cluster.api.LeaderRetry;
-import io.ottla.service.fetch.StartOffsets;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.cluster.api.TopicDirectory.TopicRef;
-import io.ottla.state.partition.PartitionReader;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.coordinator.ConsumerLookup;
+import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
+import io.ottla.service.coordinator.ConsumerRegistration;
+import io.ottla.service.coordinator.CoordinatorErrors;
+import io.ottla.service.coordinator.GroupCoordinators;
+import io.ottla.service.fetch.StartOffsets;
 import io.ottla.state.group.GroupRequest;
 import io.ottla.state.group.GroupRequest.Target;
 import io.ottla.state.group.decision.LogBounds;
@@ -23,6 +22,7 @@ import io.ottla.state.group.model.StartFrom;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.Names;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.PartitionReader;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
@@ -88,7 +88,8 @@ final class ResetOffsets {
                 name.isEmpty() || name.get().equals(found.topic().name())
                     ? ServiceResult.ok(found.topic())
                     : ServiceResult.refused(
-                        ServiceError.invalid("topic", "a reset is of one topic: " + request.topic())));
+                        ServiceError.invalid(
+                            "topic", "a reset is of one topic: " + request.topic())));
   }
 
   private static ServiceResult<SortedMap<TopicPartition, Target>> everywhere(

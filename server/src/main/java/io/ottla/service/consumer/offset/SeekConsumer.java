@@ -1,19 +1,18 @@
 package io.ottla.service.consumer.offset;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.service.coordinator.ConsumerLookup;
-import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
-import io.ottla.service.coordinator.CoordinatorRuntime;
-import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.cluster.api.LeaderOffsets;
 import io.ottla.cluster.api.LeaderRetry;
-import io.ottla.service.fetch.StartOffsets;
+import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
 import io.ottla.service.consumer.offset.SeekResult.SoughtOffset;
-import io.ottla.cluster.api.TopicDirectory;
-import io.ottla.state.partition.PartitionReader;
+import io.ottla.service.coordinator.ConsumerLookup;
+import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
+import io.ottla.service.coordinator.CoordinatorErrors;
+import io.ottla.service.coordinator.CoordinatorRuntime;
+import io.ottla.service.coordinator.GroupCoordinators;
+import io.ottla.service.fetch.StartOffsets;
 import io.ottla.state.group.GroupReply.MemberName;
 import io.ottla.state.group.GroupReply.Membership;
 import io.ottla.state.group.GroupRequest;
@@ -24,6 +23,7 @@ import io.ottla.state.group.model.Member;
 import io.ottla.state.group.model.Member.Ownership;
 import io.ottla.state.group.model.StartFrom;
 import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.partition.PartitionReader;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -69,10 +69,12 @@ public final class SeekConsumer {
    * Returns the offset of this place in each partition that the consumer is assigned, by the
    * applied state of its group.
    */
-  private ServiceResult<SortedMap<TopicPartition, Target>> everywhere(FoundConsumer found, StartFrom to) {
+  private ServiceResult<SortedMap<TopicPartition, Target>> everywhere(
+      FoundConsumer found, StartFrom to) {
     Optional<GroupView> groups = runner(found).groups();
     if (groups.isEmpty()) {
-      return ServiceResult.refused(CoordinatorErrors.noCoordinator(found.cluster(), found.consumer().group()));
+      return ServiceResult.refused(
+          CoordinatorErrors.noCoordinator(found.cluster(), found.consumer().group()));
     }
     SortedMap<TopicPartition, Target> targets = new TreeMap<>();
     LeaderOffsets leaders = LeaderOffsets.now(found.cluster());
@@ -111,7 +113,8 @@ public final class SeekConsumer {
         .then(
             _ -> {
               runner.polls().wake(new MemberName(group, found.memberId()));
-              return ServiceResult.ok(new SeekResult(found.consumer().id(), group, positions(targets)));
+              return ServiceResult.ok(
+                  new SeekResult(found.consumer().id(), group, positions(targets)));
             });
   }
 

@@ -1,20 +1,19 @@
 package io.ottla.service.consumer.poll;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
+import io.ottla.cluster.api.LeaderRetry;
+import io.ottla.cluster.api.PartitionWaiters.Waiter;
+import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.CoordinatorRuntime.GrantedValue;
 import io.ottla.service.coordinator.DeletionChecks;
-import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.service.fetch.StartOffsets;
-import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.fetch.reader.ReadLimits;
-import io.ottla.cluster.api.PartitionWaiters.Waiter;
-import io.ottla.cluster.api.ServingCluster;
-import io.ottla.state.partition.PartitionId;
 import io.ottla.state.group.GroupReply.Delivered;
 import io.ottla.state.group.GroupReply.MemberName;
 import io.ottla.state.group.GroupReply.Membership;
@@ -26,6 +25,7 @@ import io.ottla.state.group.model.Member.Ownership;
 import io.ottla.state.group.model.Member.Subscription;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.partition.PartitionId;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -241,7 +241,8 @@ public final class MemberPoll implements AutoCloseable {
     boolean allThere = true;
     for (Map.Entry<UUID, String> topic : topics.entrySet()) {
       allThere &= view.topic(topic.getKey()).isPresent();
-      Optional<ServiceError> refusal = DeletionChecks.topic(found.cluster(), topic.getKey(), topic.getValue());
+      Optional<ServiceError> refusal =
+          DeletionChecks.topic(found.cluster(), topic.getKey(), topic.getValue());
       if (refusal.isPresent()) {
         return refusal;
       }

@@ -1,17 +1,17 @@
 package io.ottla.service.consumer.poll;
 
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
+import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicsSnapshot;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.fetch.reader.BatchReader.RecordRead;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.fetch.reader.RecordCollector;
-import io.ottla.cluster.api.ServingCluster;
-import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.segment.LeaderEpochCache;
 import java.io.IOException;
@@ -175,7 +175,8 @@ final class PartitionPull {
       };
     } catch (CorruptBatchException e) {
       damage =
-          Optional.of(ServiceError.of(ErrorCode.DAMAGED_RECORD, "damaged record: " + e.getMessage()));
+          Optional.of(
+              ServiceError.of(ErrorCode.DAMAGED_RECORD, "damaged record: " + e.getMessage()));
       return false;
     } catch (IOException e) {
       return false; // the leader's broker is stopping: the next leader will answer

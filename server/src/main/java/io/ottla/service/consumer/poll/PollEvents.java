@@ -1,20 +1,20 @@
 package io.ottla.service.consumer.poll;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
+import io.ottla.cluster.api.LeaderRetry;
+import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.platform.metrics.Histogram;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.consumer.poll.PollingConsumers.Polling;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.cluster.api.LeaderRetry;
-import io.ottla.service.consumer.poll.PollingConsumers.Polling;
 import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
 import io.ottla.service.fetch.reader.ReadLimits;
-import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.StartFrom;
 import io.ottla.storage.record.StoredRecord;
-import io.ottla.platform.metrics.Histogram;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -80,7 +80,8 @@ public final class PollEvents {
    * Polls, and begins again if the coordinator goes before the delivery. A poll that has waited for
    * events is refused instead: a new beginning could supersede a newer poll of its consumer.
    */
-  private ServiceResult<PollResult> poll(Polling polling, PollRequest request, WaitingClient caller) {
+  private ServiceResult<PollResult> poll(
+      Polling polling, PollRequest request, WaitingClient caller) {
     AtomicBoolean hasWaited = new AtomicBoolean();
     WaitingClient noted =
         end -> {
@@ -91,7 +92,8 @@ public final class PollEvents {
         polling.found().cluster(), () -> pollOnce(polling, request, noted), () -> !hasWaited.get());
   }
 
-  private ServiceResult<PollResult> pollOnce(Polling polling, PollRequest request, WaitingClient caller) {
+  private ServiceResult<PollResult> pollOnce(
+      Polling polling, PollRequest request, WaitingClient caller) {
     long startNanos = System.nanoTime();
     CoordinatorRuntime runner =
         coordinators.of(polling.found().cluster(), polling.found().consumer().group());

@@ -1,13 +1,13 @@
 package io.ottla.service.consumer.poll;
 
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.consumer.poll.PollEvents.PollRequest;
 import io.ottla.service.coordinator.ConsumerLookup;
 import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
 import io.ottla.service.coordinator.ConsumerRegistration;
 import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.service.consumer.poll.PollEvents.PollRequest;
-import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.state.group.GroupRequest;
 import io.ottla.state.group.cursor.Cursor;
 import io.ottla.state.group.model.Member.Subscription;
@@ -89,9 +89,11 @@ public final class PollingConsumers {
         : found.topic(request.topic().get()).then(_ -> ServiceResult.ok(found));
   }
 
-  private <T> ServiceResult<T> subscribe(PollRequest request, Function<Polling, ServiceResult<T>> use) {
+  private <T> ServiceResult<T> subscribe(
+      PollRequest request, Function<Polling, ServiceResult<T>> use) {
     if (request.topic().isEmpty()) {
-      return ServiceResult.refused(ServiceError.invalid("topic", "topic is required without consumer_id"));
+      return ServiceResult.refused(
+          ServiceError.invalid("topic", "topic is required without consumer_id"));
     }
     Optional<ServiceError> refusal = ConsumerRegistration.groupRefusal(request.group());
     if (refusal.isPresent()) {

@@ -2,18 +2,18 @@ package io.ottla.service.consumer.stream;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
-import io.ottla.service.coordinator.CoordinatorRuntime;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.MemberPoll;
 import io.ottla.service.consumer.poll.MemberPoll.PollDelivery;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.service.consumer.poll.PollingConsumers.Polling;
+import io.ottla.service.consumer.stream.EventStream.StreamPart;
+import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
+import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.fetch.reader.ReadLimits;
-import io.ottla.service.consumer.stream.EventStream.StreamPart;
 import io.ottla.state.group.GroupRequest;
 import io.ottla.state.group.PollStatus;
 import io.ottla.state.group.cursor.Cursor;
@@ -119,7 +119,8 @@ final class ConsumerStream implements EventStream {
         .then(
             begun -> {
               begun.register();
-              return ServiceResult.ok(new ConsumerStream(polling, runner, batches, limits, pace, begun));
+              return ServiceResult.ok(
+                  new ConsumerStream(polling, runner, batches, limits, pace, begun));
             });
   }
 
@@ -163,7 +164,8 @@ final class ConsumerStream implements EventStream {
             return ServiceResult.refused(refusal);
           }
           if (ended || !left.isPositive()) {
-            return ServiceResult.ok(new StreamPart(List.of(), new FixedIds(reachedText()), List.of()));
+            return ServiceResult.ok(
+                new StreamPart(List.of(), new FixedIds(reachedText()), List.of()));
           }
           poll.awaitOnce(RETRY_PAUSE);
         }

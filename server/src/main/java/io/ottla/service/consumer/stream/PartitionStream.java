@@ -2,14 +2,14 @@ package io.ottla.service.consumer.stream;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.service.fetch.FetchResult;
-import io.ottla.service.fetch.PartitionTail;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.EventIds;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
 import io.ottla.service.consumer.stream.EventStream.StreamPart;
+import io.ottla.service.fetch.FetchResult;
+import io.ottla.service.fetch.PartitionTail;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

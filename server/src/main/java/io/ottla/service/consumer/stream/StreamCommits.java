@@ -1,8 +1,8 @@
 package io.ottla.service.consumer.stream;
 
+import io.ottla.service.consumer.poll.PollEvents;
 import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
 import io.ottla.service.coordinator.CoordinatorRuntime;
-import io.ottla.service.consumer.poll.PollEvents;
 import io.ottla.state.group.GroupReply.Membership;
 import io.ottla.state.group.GroupRequest;
 import io.ottla.state.group.cursor.Cursor;

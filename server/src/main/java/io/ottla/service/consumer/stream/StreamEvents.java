@@ -1,14 +1,14 @@
 package io.ottla.service.consumer.stream;
 
+import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.consumer.poll.PollEvents.PollRequest;
+import io.ottla.service.consumer.poll.PollingConsumers;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.fetch.FetchRequest;
 import io.ottla.service.fetch.PartitionTail;
-import io.ottla.service.consumer.poll.PollEvents.PollRequest;
-import io.ottla.service.consumer.poll.PollingConsumers;
 import io.ottla.service.fetch.reader.BatchReader;
-import io.ottla.cluster.api.TopicDirectory;
 
 /**
  * Opens streams of events. A consumer's stream is a member of its group; a partition's stream has

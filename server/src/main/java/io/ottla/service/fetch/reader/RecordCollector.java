@@ -1,8 +1,8 @@
 package io.ottla.service.fetch.reader;
 
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.memory.MemoryReservation;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.StoredRecord;
 import java.nio.ByteBuffer;

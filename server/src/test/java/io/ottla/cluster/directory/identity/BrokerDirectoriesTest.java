@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.cluster.listener.KafkaPorts;
-import io.ottla.platform.time.GuardedClock;
-import io.ottla.platform.time.GuardedClock.TimeSource;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.ForgetfulDisk;
 import io.ottla.platform.disk.ForgetfulDisk.PowerCutException;
+import io.ottla.platform.time.GuardedClock;
+import io.ottla.platform.time.GuardedClock.TimeSource;
+import io.ottla.replication.api.GroupSpec;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
-import io.ottla.replication.api.GroupSpec;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -85,7 +85,8 @@ class ChecksummedJsonTest {
     var copies = RedundantFile.read(json, paths);
     copies.mend(paths, copies.newest(DeploymentFile::revision).orElseThrow(), false);
 
-    assertThat(RedundantFile.read(json, paths).whole().values()).containsExactly(newer, newer, newer);
+    assertThat(RedundantFile.read(json, paths).whole().values())
+        .containsExactly(newer, newer, newer);
     assertThatThrownBy(() -> copies.mend(List.of(blocked), newer, false))
         .isInstanceOf(IOException.class);
   }

@@ -2,13 +2,13 @@ package io.ottla.cluster.directory.identity;
 
 import io.ottla.cluster.directory.identity.ClusterFile.Home;
 import io.ottla.cluster.directory.identity.NodeIncarnations.StartMark;
+import io.ottla.platform.disk.ForgetfulDisk;
 import io.ottla.platform.time.ClockFile;
 import io.ottla.platform.time.ClockHistory;
 import io.ottla.platform.time.Gap;
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.replication.recovery.RecoverySwap;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
-import io.ottla.replication.recovery.RecoverySwap;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -36,7 +36,8 @@ class IdentityFormatsTest {
     add(
         "node.json",
         new NodeFile(version, 6, id(5), id(1), List.of(id(5), id(7)), List.of(2), true, starts));
-    var member = new RecoverySwap.MemberSwap(2, List.of("checkpoints/1"), List.of("topics/liked-0"));
+    var member =
+        new RecoverySwap.MemberSwap(2, List.of("checkpoints/1"), List.of("topics/liked-0"));
     add(
         "recovery.json",
         new RecoveryFile(version, 1, 3, "aside", new RecoverySwap(9, 7, 40, List.of(member))));

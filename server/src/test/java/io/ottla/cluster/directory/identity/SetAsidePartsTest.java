@@ -2,12 +2,12 @@ package io.ottla.cluster.directory.identity;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.platform.time.GuardedClock;
-import io.ottla.platform.time.GuardedClock.TimeSource;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
 import io.ottla.platform.disk.ForgetfulDisk;
 import io.ottla.platform.disk.ForgetfulDisk.PowerCutException;
+import io.ottla.platform.time.GuardedClock;
+import io.ottla.platform.time.GuardedClock.TimeSource;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -47,7 +47,8 @@ class LogDirectoriesTest {
 
     assertThat(directories.refusalOf(hostile))
         .hasValueSatisfying(
-            refusal -> assertThat(refusal.facts()).contains(new ErrorDetail.Field("log_directory")));
+            refusal ->
+                assertThat(refusal.facts()).contains(new ErrorDetail.Field("log_directory")));
   }
 
   @ParameterizedTest

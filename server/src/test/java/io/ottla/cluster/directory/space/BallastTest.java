@@ -2,10 +2,10 @@ package io.ottla.cluster.directory.space;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.runtime.TroubledDisk;
-import io.ottla.cluster.runtime.TroubledDisk.Operation;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor.Level;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor.MeasuredSpace;
+import io.ottla.cluster.runtime.TroubledDisk;
+import io.ottla.cluster.runtime.TroubledDisk.Operation;
 import io.ottla.platform.disk.SystemDisk;
 import java.io.IOException;
 import java.nio.file.Files;

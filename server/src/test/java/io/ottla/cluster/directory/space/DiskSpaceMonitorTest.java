@@ -3,8 +3,8 @@ package io.ottla.cluster.directory.space;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import io.ottla.cluster.runtime.TroubledDisk;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor.Level;
+import io.ottla.cluster.runtime.TroubledDisk;
 import io.ottla.platform.disk.DiskSpace;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -33,7 +33,8 @@ class DiskSpaceMonitorTest {
   @Test
   void aLevelComesBackOnlyWithSomeToSpare() {
     Path directory = Path.of("/data/c1/broker-1");
-    var watch = new DiskSpaceMonitor(disk, new DiskReserve(OptionalLong.of(800)), List.of(directory));
+    var watch =
+        new DiskSpaceMonitor(disk, new DiskReserve(OptionalLong.of(800)), List.of(directory));
     List<Level> levels = new ArrayList<>();
 
     for (int usable : List.of(800, 799, 801, 899, 900, 200, 199, 224, 225, 900)) {

@@ -3,8 +3,8 @@ package io.ottla.http.handler.event;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.http.handler.event.EventsQuery.EventsForm;
 import io.ottla.http.codec.Fields;
+import io.ottla.http.handler.event.EventsQuery.EventsForm;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.problem.ProblemException;
 import java.util.Map;

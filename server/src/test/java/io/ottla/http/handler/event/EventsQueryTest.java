@@ -3,9 +3,9 @@ package io.ottla.http.handler.event;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.routing.Request;
+import io.ottla.http.wire.head.RequestHeaders;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

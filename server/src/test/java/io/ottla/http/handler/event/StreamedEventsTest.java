@@ -2,14 +2,14 @@ package io.ottla.http.handler.event;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ServiceError;
+import io.ottla.http.server.StreamTaker;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.EventIds;
 import io.ottla.service.consumer.stream.EventStream;
 import io.ottla.service.consumer.stream.EventStream.StreamPart;
 import io.ottla.service.consumer.stream.StreamReader;
-import io.ottla.http.server.StreamTaker;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;

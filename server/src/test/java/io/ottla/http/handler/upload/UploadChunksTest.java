@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.append.Event;
-import io.ottla.platform.memory.MemoryReservation;
-import io.ottla.platform.memory.MemoryPool;
-import io.ottla.service.produce.ProduceStream.NumberedEvent;
 import io.ottla.http.handler.upload.UploadChunks.Piece;
+import io.ottla.platform.memory.MemoryPool;
+import io.ottla.platform.memory.MemoryReservation;
+import io.ottla.service.produce.ProduceStream.NumberedEvent;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Collections;

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdOutputStreamNoFinalizer;
-import io.ottla.platform.memory.MemoryPool;
 import io.ottla.http.problem.ProblemException;
+import io.ottla.platform.memory.MemoryPool;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Arrays;

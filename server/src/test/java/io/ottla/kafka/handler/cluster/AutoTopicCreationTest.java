@@ -3,8 +3,8 @@ package io.ottla.kafka.handler.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.security.authorization.Permissions;
 import io.ottla.kafka.handler.fetch.ServedTopics;
+import io.ottla.security.authorization.Permissions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -32,7 +32,8 @@ class AutoTopicCreationTest {
   private static Map<String, Object> settings;
 
   private final List<String> created = new ArrayList<>();
-  private final AutoTopicCreation creating = new AutoTopicCreation(true, (_, topic) -> created.add(topic));
+  private final AutoTopicCreation creating =
+      new AutoTopicCreation(true, (_, topic) -> created.add(topic));
 
   @BeforeAll
   static void open() throws IOException {
@@ -49,7 +50,8 @@ class AutoTopicCreationTest {
     return served.cluster().view().topic(topic).isPresent();
   }
 
-  private static Errors use(AutoTopicCreation rule, String topic, boolean isWanted, Permissions rights) {
+  private static Errors use(
+      AutoTopicCreation rule, String topic, boolean isWanted, Permissions rights) {
     var request =
         new MetadataRequestData()
             .setAllowAutoTopicCreation(isWanted)
@@ -101,15 +103,18 @@ class AutoTopicCreationTest {
         .isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
     assertThat(exists("guarded")).isFalse();
 
-    assertThat(use(creating, "guarded", true, Permissions.parse("operator"))).isEqualTo(Errors.NONE);
-    assertThat(use(creating, "guarded", true, Permissions.parse("produce:*"))).isEqualTo(Errors.NONE);
+    assertThat(use(creating, "guarded", true, Permissions.parse("operator")))
+        .isEqualTo(Errors.NONE);
+    assertThat(use(creating, "guarded", true, Permissions.parse("produce:*")))
+        .isEqualTo(Errors.NONE);
   }
 
   @Test
   void namesThatNoTopicMayHaveAreNotCreated() {
     assertThat(use(creating, "__own", true, Permissions.ALL))
         .isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
-    assertThat(use(creating, "a b", true, Permissions.ALL)).isEqualTo(Errors.INVALID_TOPIC_EXCEPTION);
+    assertThat(use(creating, "a b", true, Permissions.ALL))
+        .isEqualTo(Errors.INVALID_TOPIC_EXCEPTION);
     assertThat(created).isEmpty();
   }
 }

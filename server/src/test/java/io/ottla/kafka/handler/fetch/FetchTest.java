@@ -2,16 +2,16 @@ package io.ottla.kafka.handler.fetch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.security.authorization.Permissions;
-import io.ottla.service.fetch.ReadBuffers;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.wire.Records;
-import io.ottla.storage.record.RecordBatch;
-import io.ottla.storage.record.RecordBatches;
+import io.ottla.replication.api.ReplicationGroup.Leadership;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.service.fetch.ReadBuffers;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.Topic;
-import io.ottla.replication.api.ReplicationGroup.Leadership;
+import io.ottla.storage.record.RecordBatch;
+import io.ottla.storage.record.RecordBatches;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -2,9 +2,9 @@ package io.ottla.kafka.handler.fetch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.state.metadata.Topic;
-import io.ottla.replication.api.ReplicationGroup.Leadership;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

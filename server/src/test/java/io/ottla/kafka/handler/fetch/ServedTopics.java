@@ -1,5 +1,21 @@
 package io.ottla.kafka.handler.fetch;
 
+import io.ottla.cluster.api.BrokerEndpoint;
+import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.append.Event;
+import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.runtime.Deployment;
+import io.ottla.kafka.request.Call;
+import io.ottla.kafka.request.Client;
+import io.ottla.kafka.request.ListenerBroker;
+import io.ottla.kafka.request.Response;
+import io.ottla.kafka.server.BrokerPorts;
+import io.ottla.kafka.server.KafkaServer;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.replication.api.ReplicationGroup.Leadership;
+import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authentication.RateLimits;
@@ -7,27 +23,11 @@ import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Topics;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.cluster.append.Event;
-import io.ottla.cluster.runtime.BrokerSettings;
-import io.ottla.cluster.runtime.Deployment;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
-import io.ottla.cluster.api.BrokerEndpoint;
-import io.ottla.cluster.api.DataGroup;
-import io.ottla.cluster.api.ServingCluster;
-import io.ottla.state.partition.DataCommand;
-import io.ottla.platform.disk.SystemDisk;
-import io.ottla.kafka.request.Call;
-import io.ottla.kafka.request.Client;
-import io.ottla.kafka.request.Response;
-import io.ottla.kafka.request.ListenerBroker;
-import io.ottla.kafka.server.BrokerPorts;
-import io.ottla.kafka.server.KafkaServer;
-import io.ottla.storage.record.Compression;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.Topic;
-import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.state.partition.DataCommand;
+import io.ottla.storage.record.Compression;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
@@ -171,7 +171,8 @@ public final class ServedTopics implements AutoCloseable {
     return call(version, body, brokerId, Permissions.ALL);
   }
 
-  public <T extends ApiMessage> Call<T> call(int version, T body, int brokerId, Permissions rights) {
+  public <T extends ApiMessage> Call<T> call(
+      int version, T body, int brokerId, Permissions rights) {
     return new Call<>(
         (short) version,
         body,

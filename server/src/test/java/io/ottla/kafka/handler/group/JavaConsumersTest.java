@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.security.authorization.Permissions;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Permissions;
 import io.ottla.service.consumer.ConsumerMembership;
 import io.ottla.service.consumer.ConsumerSettings;
 import io.ottla.service.consumer.Consumers;
@@ -199,7 +199,8 @@ class JavaConsumersTest {
     }
 
     assertThat(
-            value(served.uses.groupOffsets(Permissions.ALL).fetch(served.cluster(), "drops")).values())
+            value(served.uses.groupOffsets(Permissions.ALL).fetch(served.cluster(), "drops"))
+                .values())
         .map(CommittedOffset::offset)
         .containsExactly(10L, 10L, 10L, 10L);
   }
@@ -274,7 +275,9 @@ class JavaConsumersTest {
 
     var ofGroup = new OffsetsRequest.OfGroup(Optional.empty(), "negative", Optional.of("t"));
     var progress =
-        value(served.uses.describeOffsets(Permissions.ALL).describe(ofGroup)).partitions().getFirst();
+        value(served.uses.describeOffsets(Permissions.ALL).describe(ofGroup))
+            .partitions()
+            .getFirst();
     assertThat(progress.committed()).isEmpty();
     assertThat(progress.lag()).isEqualTo(EVENTS);
     value(offsets.forget(served.cluster(), "negative", List.of(first)));
@@ -453,8 +456,7 @@ class JavaConsumersTest {
       assertThat(createConsumer("both"))
           .isInstanceOfSatisfying(
               ServiceResult.Refused.class,
-              refused ->
-                  assertThat(refused.refusal().code()).isEqualTo(ErrorCode.GROUP_PROTOCOL));
+              refused -> assertThat(refused.refusal().code()).isEqualTo(ErrorCode.GROUP_PROTOCOL));
     }
     assertThat(value(createConsumer("both")).assignment()).hasSize(PARTITIONS);
   }
@@ -500,7 +502,8 @@ class JavaConsumersTest {
       value(served.uses.consumers(Permissions.ALL).delete(id));
       admin.alterConsumerGroupOffsets("tools", reset).all().get();
       assertThat(
-              value(served.uses.groupOffsets(Permissions.ALL).fetch(served.cluster(), "tools")).values())
+              value(served.uses.groupOffsets(Permissions.ALL).fetch(served.cluster(), "tools"))
+                  .values())
           .allMatch(offset -> offset.offset() == 3);
       admin.deleteConsumerGroupOffsets("tools", Set.of(first)).all().get();
       assertThat(value(served.uses.groupOffsets(Permissions.ALL).fetch(served.cluster(), "tools")))

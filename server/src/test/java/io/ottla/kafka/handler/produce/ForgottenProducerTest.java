@@ -2,11 +2,11 @@ package io.ottla.kafka.handler.produce;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.kafka.handler.fetch.ServedTopics;
+import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.DataCommand.ForgetKafkaProducers;
 import io.ottla.state.partition.PartitionRead;
-import io.ottla.kafka.handler.fetch.ServedTopics;
 import io.ottla.storage.record.RecordBatch;
-import io.ottla.state.metadata.Topic;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

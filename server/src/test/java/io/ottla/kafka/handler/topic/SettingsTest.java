@@ -3,9 +3,9 @@ package io.ottla.kafka.handler.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.security.authorization.Permissions;
-import io.ottla.storage.record.Compression;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.TopicConfig;
+import io.ottla.storage.record.Compression;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
@@ -366,7 +366,8 @@ class SettingsTest {
                     new DescribeConfigsResource().setResourceType(BROKER).setResourceName("1")));
 
     var answer =
-        cluster.ask(1, request, DescribeConfigsResponseData.class, 1, Permissions.parse("consume:open"));
+        cluster.ask(
+            1, request, DescribeConfigsResponseData.class, 1, Permissions.parse("consume:open"));
     var none = cluster.ask(1, request, DescribeConfigsResponseData.class, 1, Permissions.NONE);
 
     assertThat(answer.results().getFirst().errorCode())

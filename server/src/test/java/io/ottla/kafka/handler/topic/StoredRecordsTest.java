@@ -124,7 +124,8 @@ class StoredRecordsTest {
           .topics()
           .add(new DescribableLogDirTopic().setTopic("sized").setPartitions(List.of(0)));
 
-      var some = cluster.ask(version, request, DescribeLogDirsResponseData.class, 2, Permissions.ALL);
+      var some =
+          cluster.ask(version, request, DescribeLogDirsResponseData.class, 2, Permissions.ALL);
       var all =
           cluster.ask(
               version,

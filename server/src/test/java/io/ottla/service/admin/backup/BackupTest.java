@@ -5,22 +5,22 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.runtime.Cluster;
+import io.ottla.platform.result.Appended;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.admin.Clusters.StopMode;
-import io.ottla.platform.result.Appended;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.service.admin.backup.BackupScene.At;
-import io.ottla.cluster.runtime.Cluster;
 import io.ottla.service.consumer.kafka.GroupOffsets;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.service.produce.ProducerSequence;
-import io.ottla.state.partition.DataCommand;
 import io.ottla.state.group.classic.ClassicRequest.CommittedPartition;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.TimestampType;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.DataCommand;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -392,7 +392,8 @@ class BackupTest {
     try (var scene = new BackupScene(data)) {
       scene.deployment.createCluster("c1", 1);
       scene.createTopic("c1", "t", 1, CleanupPolicy.DELETE);
-      producer = value(scene.use.registerProducer(Permissions.ALL).register(Optional.empty(), "p")).id();
+      producer =
+          value(scene.use.registerProducer(Permissions.ALL).register(Optional.empty(), "p")).id();
       backup = scene.backup("c1");
     }
     try (var scene = new BackupScene(elsewhere)) {
@@ -417,7 +418,9 @@ class BackupTest {
 
       assertThat(refusal.code()).isEqualTo(ErrorCode.PRODUCER_EXPIRED);
       assertThat(refusal.appended()).contains(Appended.UNKNOWN);
-      assertThat(value(scene.use.registerProducer(Permissions.ALL).register(Optional.empty(), "p")).id())
+      assertThat(
+              value(scene.use.registerProducer(Permissions.ALL).register(Optional.empty(), "p"))
+                  .id())
           .isGreaterThan(producer);
     }
   }

@@ -3,12 +3,12 @@ package io.ottla.service.admin.verification;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.service.admin.verification.ClusterCheck.PartitionCheck;
+import io.ottla.state.metadata.Topic;
+import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.partition.SegmentSource;
 import io.ottla.storage.segment.BatchPosition;
 import io.ottla.storage.segment.SegmentDigest;
 import io.ottla.storage.segment.SegmentSummary;
-import io.ottla.state.metadata.Topic;
-import io.ottla.state.metadata.TopicConfig;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;

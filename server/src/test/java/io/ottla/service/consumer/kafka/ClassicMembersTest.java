@@ -5,17 +5,17 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.append.Event;
+import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.admin.Clusters.StopMode;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.cluster.append.Event;
 import io.ottla.service.consumer.ConsumerSettings;
 import io.ottla.service.consumer.Consumers;
 import io.ottla.service.consumer.GroupDescription;
-import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.service.consumer.kafka.GroupOffsets.CommitOutcome;
 import io.ottla.service.consumer.kafka.GroupOffsets.KafkaCommit;
 import io.ottla.service.consumer.kafka.GroupOffsets.KafkaCommitRequest;
@@ -23,9 +23,9 @@ import io.ottla.service.consumer.poll.PollEvents;
 import io.ottla.service.consumer.poll.PollEvents.PollRequest;
 import io.ottla.service.consumer.poll.PollEvents.PollRequest.AutoCommit;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
-import io.ottla.service.produce.ProduceEvents.ProduceRequest;
+import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.fetch.reader.ReadLimits;
-import io.ottla.cluster.api.ServingCluster;
+import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.state.group.classic.ClassicGroupError;
 import io.ottla.state.group.classic.ClassicReply;
 import io.ottla.state.group.classic.ClassicReply.Joined;
@@ -217,7 +217,8 @@ class ClassicMembersTest {
                 .isGreaterThanOrEqualTo(offset));
   }
 
-  private static ServiceResult<io.ottla.service.consumer.ConsumerMembership> createConsumer(String group) {
+  private static ServiceResult<io.ottla.service.consumer.ConsumerMembership> createConsumer(
+      String group) {
     var settings = new ConsumerSettings(List.of(TOPIC), new StartFrom.Earliest(), 45_000, false);
     return uses.consumers(Permissions.ALL)
         .create(
@@ -342,7 +343,9 @@ class ClassicMembersTest {
     }
 
     void leave() {
-      value(uses.groupMembership(Permissions.ALL).leave(cluster(), new Leave(group, List.of(caller()))));
+      value(
+          uses.groupMembership(Permissions.ALL)
+              .leave(cluster(), new Leave(group, List.of(caller()))));
       id = "";
     }
 
@@ -369,7 +372,8 @@ class ClassicMembersTest {
             }
           }
           if (random.nextInt(40) == 0) {
-            uses.groupMembership(Permissions.ALL).leave(cluster(), new Leave(group, List.of(caller())));
+            uses.groupMembership(Permissions.ALL)
+                .leave(cluster(), new Leave(group, List.of(caller())));
             id = "";
             break;
           }
