@@ -46,6 +46,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -57,6 +58,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Function;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -104,13 +106,14 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   private final OtherReplicas others;
   private final PartitionReader reader = new LocalPartitionReader(this, true);
   private final PartitionReader uncommittedReader = new LocalPartitionReader(this, false);
-  private final GroupTable groups = new GroupTable();
+  private final StoreGroups groups = new StoreGroups(new GroupTable());
   private final Map<PartitionId, PartitionReplica> partitions = new ConcurrentHashMap<>();
 
   private final StoreProducers producers;
   private final StoreTransactions transactions;
   private final StoreIds ids;
-  private final QueueTable queues = new QueueTable();
+  private final StoreQueues queues = new StoreQueues(new QueueTable());
+  private final List<StateComponent> components;
 
   /** The partitions of the seeds. Nobody reads or changes them here. Used by the apply thread. */
   private final Map<PartitionId, PartitionReplica> handedOver = new HashMap<>();
@@ -145,6 +148,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     this.ids = new StoreIds(this.memory);
     this.producers = new StoreProducers(partitions.values(), this.memory);
     this.transactions = new StoreTransactions(group, this, producers, this.memory);
+    this.components = List.of(groups, queues, transactions);
     this.opener =
         new PartitionOpener(this, group, disk, directories, openFiles, this.memory, others);
   }
@@ -246,7 +250,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
 
   @Override
   public QueueTable queues() {
-    return queues;
+    return queues.table();
   }
 
   @Override
@@ -278,7 +282,17 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
 
   @Override
   public GroupTable groups() {
-    return groups;
+    return groups.table();
+  }
+
+  List<StateComponent> components() {
+    return components;
+  }
+
+  private <T> Map<StateComponent.Tag, T> mapComponents(Function<StateComponent, T> operation) {
+    Map<StateComponent.Tag, T> results = new EnumMap<>(StateComponent.Tag.class);
+    components.forEach(component -> results.put(component.tag(), operation.apply(component)));
+    return results;
   }
 
   @Nullable PartitionReplica find(UUID topicId, int partition) {
@@ -295,13 +309,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
         checkpoint.isPresent()
             ? StoreCheckpoint.read(group, checkpoint.get())
             : new StoreCheckpoint(
-                group,
-                List.of(),
-                new ForgottenProducers(),
-                new byte[0],
-                new byte[0],
-                SplitCheckpoints.NONE,
-                new byte[0]);
+                group, List.of(), new ForgottenProducers(), SplitCheckpoints.NONE, Map.of());
     List<Owned> found = directories.rescan(group);
     Set<PartitionId> ofSeeds = Set.copyOf(saved.seeds().partitions());
     for (StoreCheckpoint.PartitionCheckpoint part : saved.parts()) {
@@ -320,12 +328,10 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     }
     producers.restore(saved.forgotten());
     seeds = saved.seeds();
-    transactions.restore(saved.transactions());
-    queues.load(saved.queueTable());
-    memory.holdForQueues(queues.heapBytes());
-    if (saved.groupTable().length > 0) {
-      groups.load(saved.groupTable());
+    for (StateComponent component : components) {
+      component.restore(saved.componentSection(component.tag()));
     }
+    memory.holdForQueues(queues.heapBytes());
   }
 
   private boolean isInUse(String directoryName) {
@@ -342,7 +348,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     List<DataCommand> commands = DataEntryCodec.decode(entry.payload());
     List<CommandResult> results = new ArrayList<>(commands.size());
     ids.expire(entry.appendTimeMs());
-    queues.advanceTo(entry.appendTimeMs());
+    queues.table().advanceTo(entry.appendTimeMs());
     for (DataCommand command : commands) {
       results.add(apply(command, entry, results.size()));
     }
@@ -389,7 +395,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     }
     QueueKey key = new QueueKey(command.topicId(), command.partition(), command.source());
     QueueCommand change = QueueCommand.read(command.change());
-    var result = queues.apply(key, change, replica.startOffset(), replica.stableOffset());
+    var result = queues.table().apply(key, change, replica.startOffset(), replica.stableOffset());
     if (change instanceof QueueCommand.Open) {
       listener.appended(key.topicId(), key.partition(), replica.endOffset());
     }
@@ -440,7 +446,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     long baseOffset = replica.log().append(bytes, (int) entry.term(), entry.appendTimeMs());
     producers.appended(replica, append.claim(), batch, baseOffset, entry.appendTimeMs());
     for (Delay delay : append.delays()) {
-      queues.delay(append.topicId(), append.partition(), baseOffset, delay);
+      queues.table().delay(append.topicId(), append.partition(), baseOffset, delay);
     }
     if (replica.topicName().equals(Names.CONSUMER_OFFSETS)) {
       applyToGroups(batch);
@@ -455,7 +461,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     for (StoredRecord record : batch.records()) {
       records.add(new GroupTable.KeyValue(record.key(), record.value()));
     }
-    groups.apply(records);
+    groups.table().apply(records);
   }
 
   private CommandResult create(CreatePartition create, long firstOffset, long incarnation)
@@ -536,16 +542,8 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
         listener.dropped(id.topicId(), id.partition());
       }
     }
-    byte[] theirQueues =
-        queues.handOver(key -> leaving.contains(new PartitionId(key.topicId(), key.partition())));
-    return new StoreCheckpoint(
-            child,
-            parts,
-            producers.forgotten(),
-            new byte[0],
-            theirQueues,
-            SplitCheckpoints.NONE,
-            transactions.handOver(child, size))
+    var sections = mapComponents(component -> component.split(child, size, leaving));
+    return new StoreCheckpoint(child, parts, producers.forgotten(), SplitCheckpoints.NONE, sections)
         .toBytes();
   }
 
@@ -564,7 +562,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       replica.producers().release();
       replica.kafkaProducers().release();
       ids.drop(replica.metadata().id());
-      queues.drop(replica.topicId(), replica.partition());
+      components.forEach(component -> component.dropPartition(replica.metadata().id()));
       try {
         replica.log().close();
         replica.movedAside(directories.moveAside(replica.directoryName(), replica.metadata()));
@@ -589,7 +587,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     PartitionLog log = replica.log();
     if (trim.newStartOffset() > log.startOffset()) {
       log.trimFront(Math.min(trim.newStartOffset(), log.endOffset()));
-      queues.trim(trim.topicId(), trim.partition(), log.startOffset());
+      components.forEach(component -> component.trim(replica.metadata().id(), log.startOffset()));
     }
     return CommandResult.DONE;
   }
@@ -618,9 +616,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   @Override
   public Capture capture() {
     var parts = withFiles().stream().map(this::captureOf).toList();
-    var tables =
-        new StoreCapture.CapturedTables(
-            groups.capture(), queues.toBytes(), seeds, transactions.capture());
+    var tables = new StoreCapture.CapturedTables(seeds, mapComponents(StateComponent::capture));
     return new StoreCapture(group, disk, directories, parts, tables, producers.forgotten(), doomed);
   }
 

@@ -3,7 +3,6 @@ package io.ottla.state.partition;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
 import io.ottla.replication.api.ReplicatedState;
-import io.ottla.state.group.model.GroupTable;
 import io.ottla.state.producer.ForgottenProducers;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.KafkaProducerStates;
@@ -12,7 +11,9 @@ import io.ottla.storage.segment.LogFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.function.Supplier;
 
@@ -44,13 +45,9 @@ final class StoreCapture implements ReplicatedState.Capture {
     }
   }
 
-  /** The consumer groups, the queues, the seeds and the transactions at that index. */
-  @SuppressWarnings("ArrayRecordComponent") // handed on, never compared
+  /** The split checkpoints and the snapshots of all components at that index. */
   record CapturedTables(
-      GroupTable.Snapshot groups,
-      byte[] queues,
-      SplitCheckpoints seeds,
-      Supplier<byte[]> transactions) {}
+      SplitCheckpoints seeds, Map<StateComponent.Tag, Supplier<byte[]>> components) {}
 
   /**
    * Creates a capture.
@@ -125,15 +122,9 @@ final class StoreCapture implements ReplicatedState.Capture {
   @Override
   public byte[] state() {
     var states = parts.stream().map(PartitionCapture::checkpoint).toList();
-    return new StoreCheckpoint(
-            group,
-            states,
-            forgotten,
-            tables.groups().toBytes(),
-            tables.queues(),
-            tables.seeds(),
-            tables.transactions().get())
-        .toBytes();
+    Map<StateComponent.Tag, byte[]> sections = new EnumMap<>(StateComponent.Tag.class);
+    tables.components().forEach((tag, snapshot) -> sections.put(tag, snapshot.get()));
+    return new StoreCheckpoint(group, states, forgotten, tables.seeds(), sections).toBytes();
   }
 
   @Override

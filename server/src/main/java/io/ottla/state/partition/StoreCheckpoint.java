@@ -16,6 +16,7 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,26 +46,20 @@ import java.util.UUID;
  *
  * The bytes are the same on every replica. The checkpoint file that contains them has the checksum.
  */
-@SuppressWarnings("ArrayRecordComponent") // handed on, never compared
 record StoreCheckpoint(
     int group,
     List<PartitionCheckpoint> parts,
     ForgottenProducers forgotten,
-    byte[] groupTable,
-    byte[] queueTable,
     SplitCheckpoints seeds,
-    byte[] transactions) {
+    Map<StateComponent.Tag, byte[]> components) {
   private static final byte VERSION = 2;
   private static final int HEADER_BYTES = 1 + Integer.BYTES;
   private static final int SECTION_HEADER_BYTES = 1 + Integer.BYTES;
   private static final byte PARTITIONS = 1;
-  private static final byte GROUPS = 2;
   private static final byte PRODUCERS = 3;
   private static final byte KAFKA_PRODUCERS = 4;
   private static final byte IDS = 5;
-  private static final byte QUEUES = 6;
   private static final byte SEEDS = 7;
-  private static final byte TRANSACTIONS = 8;
   private static final Comparator<PartitionCheckpoint> ORDER =
       Comparator.<PartitionCheckpoint, UUID>comparing(part -> part.metadata().topicId())
           .thenComparingInt(part -> part.metadata().partition());
@@ -96,7 +91,6 @@ record StoreCheckpoint(
         new ArrayList<>(
             List.of(
                 new Section(PARTITIONS, out -> writePartitions(sorted, out)),
-                new Section(GROUPS, out -> out.write(groupTable)),
                 new Section(PRODUCERS, out -> writeProducers(sorted, out))));
     List<PartitionCheckpoint> ofKafka =
         sorted.stream().filter(part -> !part.kafkaProducers().isEmpty()).toList();
@@ -106,15 +100,17 @@ record StoreCheckpoint(
     if (sorted.stream().anyMatch(part -> !part.ids().isEmpty())) {
       sections.add(new Section(IDS, out -> writeIds(sorted, out)));
     }
-    if (queueTable.length > 0) {
-      sections.add(new Section(QUEUES, out -> out.write(queueTable)));
-    }
     if (seeds.size() > 0) {
       sections.add(new Section(SEEDS, seeds::writeTo));
     }
-    if (transactions.length > 0) {
-      sections.add(new Section(TRANSACTIONS, out -> out.write(transactions)));
+    for (StateComponent.Tag tag : StateComponent.Tag.values()) {
+      byte[] body = componentSection(tag);
+      // Older builds reject unknown tags, so empty sections are omitted. Tag 2 is always present.
+      if (body.length > 0 || tag == StateComponent.Tag.GROUPS) {
+        sections.add(new Section(tag.id, out -> out.write(body)));
+      }
     }
+    sections.sort(Comparator.comparingInt(Section::tag));
     try {
       int[] bodyBytes = new int[sections.size()];
       int sizeBytes = HEADER_BYTES;
@@ -135,6 +131,11 @@ record StoreCheckpoint(
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /** Returns the body of a component's section, or an empty array if the section is absent. */
+  byte[] componentSection(StateComponent.Tag tag) {
+    return components.getOrDefault(tag, new byte[0]);
   }
 
   /** Writes a section's body, with the same bytes each time. */
@@ -231,9 +232,7 @@ record StoreCheckpoint(
   /** Reads the bytes that {@link #toBytes} returned on any replica of the group. */
   static StoreCheckpoint read(int group, byte[] bytes) throws IOException {
     List<PartitionCheckpoint> parts = List.of();
-    byte[] groupTable = new byte[0];
-    byte[] queueTable = new byte[0];
-    byte[] transactions = new byte[0];
+    Map<StateComponent.Tag, byte[]> components = new EnumMap<>(StateComponent.Tag.class);
     SplitCheckpoints seeds = SplitCheckpoints.NONE;
     ForgottenProducers forgotten = new ForgottenProducers();
     Map<PartitionId, PartitionProducers.Snapshot> producers = Map.of();
@@ -253,9 +252,6 @@ record StoreCheckpoint(
       }
       switch (tag) {
         case PARTITIONS -> parts = readPartitions(group, section(in, bytes, bodyBytes));
-        case GROUPS -> groupTable = in.readNBytes(bodyBytes);
-        case QUEUES -> queueTable = in.readNBytes(bodyBytes);
-        case TRANSACTIONS -> transactions = in.readNBytes(bodyBytes);
         case SEEDS -> seeds = SplitCheckpoints.readFrom(section(in, bytes, bodyBytes));
         case PRODUCERS -> {
           DataInputStream section = section(in, bytes, bodyBytes);
@@ -271,7 +267,7 @@ record StoreCheckpoint(
           ids = readIds(ByteBuffer.wrap(bytes, bytes.length - in.available(), bodyBytes));
           in.skipNBytes(bodyBytes);
         }
-        default -> throw new CorruptEntryException("checkpoint of a newer version: tag=" + tag);
+        default -> components.put(componentTag(tag), in.readNBytes(bodyBytes));
       }
     }
     List<PartitionCheckpoint> whole = new ArrayList<>(parts.size());
@@ -283,8 +279,16 @@ record StoreCheckpoint(
               kafkaProducers.getOrDefault(id, KafkaProducerStates.Snapshot.EMPTY),
               ids.getOrDefault(id, List.of())));
     }
-    return new StoreCheckpoint(
-        group, whole, forgotten, groupTable, queueTable, seeds, transactions);
+    return new StoreCheckpoint(group, whole, forgotten, seeds, components);
+  }
+
+  private static StateComponent.Tag componentTag(byte id) throws CorruptEntryException {
+    for (StateComponent.Tag tag : StateComponent.Tag.values()) {
+      if (tag.id == id) {
+        return tag;
+      }
+    }
+    throw new CorruptEntryException("checkpoint of a newer version: tag=" + id);
   }
 
   /** Returns a stream of only the next bytes, which are not copied. */

@@ -40,19 +40,20 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies {@link TransactionCommand}s to a store. Any thread may call the public methods, and only
- * the apply thread calls the others.
+ * Applies {@link TransactionCommand}s to a store. Only the apply thread calls the package-private
+ * methods and those of {@link StateComponent}. Any thread may call the others.
  *
  * <p>Always true: what comes for a partition that a split has given away is promised on to the
  * children. It counts as kept only when they have it.
  */
-public final class StoreTransactions {
+public final class StoreTransactions implements StateComponent {
   private static final int ABORTED_RANGE_BYTES = 80;
   private static final CommandResult NOT_YET =
       new CommandResult.NotAppended(
@@ -299,18 +300,24 @@ public final class StoreTransactions {
     open.end(end.producerId(), end.number(), entry.appendTimeMs());
   }
 
+  @Override
+  public Tag tag() {
+    return Tag.TRANSACTIONS;
+  }
+
   /**
    * Returns the section with which a child begins: the open transactions, without their offsets.
    */
-  byte[] handOver(int child, int size) {
+  @Override
+  public byte[] split(int child, int groupCount, Set<PartitionId> moved) {
     isUsed = true;
-    children.put(child, size);
+    children.put(child, groupCount);
     var inherited =
         open.all().stream()
             .map(
                 one ->
                     new OpenTransaction(
-                        one.producer(), one.number(), size, one.writes(), List.of()))
+                        one.producer(), one.number(), groupCount, one.writes(), List.of()))
             .toList();
     return TransactionCodec.write(
         new SavedTransactions(
@@ -326,7 +333,8 @@ public final class StoreTransactions {
    * Returns the section of a checkpoint, which another thread may write. It has no bytes unless
    * {@link #isUsed}.
    */
-  Supplier<byte[]> capture() {
+  @Override
+  public Supplier<byte[]> capture() {
     if (!isUsed) {
       return () -> new byte[0];
     }
@@ -344,7 +352,8 @@ public final class StoreTransactions {
     return () -> TransactionCodec.write(saved);
   }
 
-  void restore(byte[] section) throws IOException {
+  @Override
+  public void restore(byte[] section) throws IOException {
     isUsed = section.length > 0;
     if (isUsed) {
       SavedTransactions saved =
@@ -359,8 +368,23 @@ public final class StoreTransactions {
     }
   }
 
+  @Override
+  public void dropPartition(PartitionId partition) {
+    // The transaction stays open for its other partitions. Ending it skips the missing ones.
+  }
+
+  @Override
+  public void trim(PartitionId partition, long startOffset) {
+    // The offset ranges of transactions belong to the partition's log.
+  }
+
+  @Override
+  public long heapBytes() {
+    return table.heapBytes() + open.heapBytes() + abortedRanges * ABORTED_RANGE_BYTES;
+  }
+
   private void countMemory() {
-    long bytes = table.heapBytes() + open.heapBytes() + abortedRanges * ABORTED_RANGE_BYTES;
+    long bytes = heapBytes();
     memory.add(bytes - countedBytes);
     countedBytes = bytes;
   }

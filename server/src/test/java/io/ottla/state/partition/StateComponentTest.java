@@ -1,0 +1,280 @@
+package io.ottla.state.partition;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.replication.api.Entry;
+import io.ottla.state.group.model.CommittedOffset;
+import io.ottla.state.group.model.GroupRecord;
+import io.ottla.state.group.model.GroupRecordJson;
+import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.metadata.Names;
+import io.ottla.state.partition.StateComponent.Tag;
+import io.ottla.state.producer.DedupToken;
+import io.ottla.state.queue.QueueCommand;
+import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.transaction.TransactionCommand.TakeStep;
+import io.ottla.state.transaction.TransactionStep.Enter;
+import io.ottla.storage.record.Compression;
+import io.ottla.storage.record.RecordBatchBuilder;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * The contract of every {@link StateComponent}, checked through the state machine. The switches are
+ * exhaustive, so this test does not compile until it covers a new component.
+ */
+class StateComponentTest {
+  private static final UUID TOPIC = new UUID(3, 4);
+  private static final UUID OFFSETS = new UUID(5, 6);
+  private static final PartitionConfig CONFIG =
+      new PartitionConfig(1 << 20, 86_400_000, -1, -1, false);
+  private static final int CHILD = 4;
+
+  private final List<Entry> journal = new ArrayList<>();
+  private final ReplayedStore replica = new ReplayedStore(journal);
+
+  /** Where a component's state about a partition lives. */
+  private enum Scope {
+    /** It moves with the partition, and is discarded with the partition's records. */
+    PARTITION,
+    /** It stays in its data group. */
+    DATA_GROUP,
+    /** It stays in its data group, and a child of a split gets a copy. */
+    INHERITED
+  }
+
+  private static Scope scope(Tag tag) {
+    return switch (tag) {
+      case GROUPS -> Scope.DATA_GROUP;
+      case QUEUES -> Scope.PARTITION;
+      case TRANSACTIONS -> Scope.INHERITED;
+    };
+  }
+
+  /** Gives a component state that refers to one partition of the topic. */
+  private void populate(Tag tag, int partition) throws IOException {
+    List<DataCommand> commands =
+        switch (tag) {
+          case GROUPS -> commitOffset(partition);
+          case QUEUES -> leaseEvent(partition);
+          case TRANSACTIONS -> openTransaction(partition);
+        };
+    for (DataCommand command : commands) {
+      apply(command);
+    }
+  }
+
+  private static boolean hasState(StateComponent component, int partition) {
+    return switch (component) {
+      case StoreGroups groups ->
+          groups
+              .table()
+              .group("g")
+              .flatMap(group -> group.offset(new TopicPartition(TOPIC, partition)))
+              .isPresent();
+      case StoreQueues queues -> queues.table().keys().contains(queueKey(partition));
+      case StoreTransactions transactions ->
+          transactions.open().of(producerId(partition)).isPresent();
+    };
+  }
+
+  @BeforeEach
+  void createPartitions() throws IOException {
+    replica.restart();
+    apply(new DataCommand.CreatePartition(OFFSETS, Names.CONSUMER_OFFSETS, 0, CONFIG));
+    for (int partition = 0; partition < 2; partition++) {
+      apply(new DataCommand.CreatePartition(TOPIC, "t", partition, CONFIG));
+      RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
+      batch.append(0, null, null, List.of());
+      apply(new DataCommand.Append(TOPIC, partition, batch.build(), Optional.empty()));
+    }
+  }
+
+  @Test
+  void everyImplementationIsRegisteredUnderItsOwnTag() {
+    List<StateComponent> components = replica.store.components();
+
+    assertThat(components)
+        .<Class<?>>extracting(StateComponent::getClass)
+        .containsExactlyInAnyOrder(StateComponent.class.getPermittedSubclasses());
+    assertThat(components).extracting(StateComponent::tag).containsExactlyInAnyOrder(Tag.values());
+    assertThat(Tag.values()).extracting(tag -> tag.id).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void noLifecycleMethodHasADefault() {
+    assertThat(StateComponent.class.getMethods()).noneMatch(method -> method.isDefault());
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aCheckpointRestoresTheStateAndItsHeapUsage(Tag tag) throws IOException {
+    assertThat(component(replica, tag).heapBytes()).isZero();
+    populate(tag, 0);
+    long heapBytes = component(replica, tag).heapBytes();
+    byte[] checkpoint = replica.checkpoint();
+
+    replica.restart();
+
+    assertThat(partitionsWithState(replica, tag)).containsExactly(0);
+    assertThat(component(replica, tag).heapBytes()).isPositive().isEqualTo(heapBytes);
+    assertThat(replica.checkpoint()).isEqualTo(checkpoint);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void replayAfterACheckpointProducesTheSameBytes(Tag tag) throws IOException {
+    populate(tag, 0);
+    replica.checkpoint();
+    populate(tag, 1);
+    byte[] expected = section(tag);
+
+    replica.restart();
+
+    assertThat(section(tag)).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void laterCommandsDoNotChangeASnapshot(Tag tag) throws IOException {
+    populate(tag, 0);
+    byte[] expected = section(tag);
+    Supplier<byte[]> snapshot = component(replica, tag).capture();
+
+    populate(tag, 1);
+
+    assertThat(snapshot.get()).isEqualTo(expected).isNotEqualTo(section(tag));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aSplitLosesNoState(Tag tag) throws IOException {
+    populate(tag, 0);
+    populate(tag, 1);
+
+    apply(
+        new DataCommand.SplitGroup(
+            6, new TreeMap<>(Map.of(CHILD, List.of(new PartitionId(TOPIC, 0))))));
+    replica.checkpoint();
+    ReplayedStore child = new ReplayedStore(List.of());
+    child.group = CHILD;
+    child.sproutFrom(replica, CHILD);
+    child.restart();
+
+    List<Integer> inChild =
+        switch (scope(tag)) {
+          case PARTITION -> List.of(0);
+          case DATA_GROUP -> List.of();
+          case INHERITED -> List.of(0, 1);
+        };
+    assertThat(partitionsWithState(child, tag)).isEqualTo(inChild);
+    assertThat(partitionsWithState(replica, tag)).isEqualTo(remainingWithoutPartitionZero(tag));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void droppingAPartitionDiscardsOnlyItsOwnState(Tag tag) throws IOException {
+    assertReleasesPartitionZero(tag, new DataCommand.DropPartition(TOPIC, 0));
+
+    assertThat(partitionsWithState(replica, tag)).isEqualTo(remainingWithoutPartitionZero(tag));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void trimmingDiscardsOnlyTheStateOfDeletedRecords(Tag tag) throws IOException {
+    assertReleasesPartitionZero(tag, new DataCommand.TrimFront(TOPIC, 0, 1));
+
+    assertThat(partitionsWithState(replica, tag)).containsExactly(0, 1);
+  }
+
+  private void assertReleasesPartitionZero(Tag tag, DataCommand command) throws IOException {
+    StateComponent component = component(replica, tag);
+    populate(tag, 1);
+    long otherPartitionBytes = component.heapBytes();
+    populate(tag, 0);
+    long totalBytes = component.heapBytes();
+
+    apply(command);
+
+    assertThat(component.heapBytes())
+        .isEqualTo(scope(tag) == Scope.PARTITION ? otherPartitionBytes : totalBytes);
+  }
+
+  private static List<Integer> remainingWithoutPartitionZero(Tag tag) {
+    return scope(tag) == Scope.PARTITION ? List.of(1) : List.of(0, 1);
+  }
+
+  private static List<DataCommand> commitOffset(int partition) {
+    var record =
+        new GroupRecord.OffsetSet(
+            "g", new TopicPartition(TOPIC, partition), CommittedOffset.of("t", 0, 1, "", 0));
+    RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
+    batch.append(
+        0, GroupRecordJson.key(record), GroupRecordJson.value(record).orElseThrow(), List.of());
+    return List.of(new DataCommand.Append(OFFSETS, 0, batch.build(), Optional.empty()));
+  }
+
+  private static List<DataCommand> leaseEvent(int partition) {
+    var rules = new QueueCommand.QueueRules(1000, 3, false, 10_000);
+    return List.of(
+        new DataCommand.OfQueue(queueKey(partition), new QueueCommand.Open(0, false)),
+        new DataCommand.OfQueue(
+            queueKey(partition), new QueueCommand.Work(rules, 1, 1, false, List.of())));
+  }
+
+  private static List<DataCommand> openTransaction(int partition) {
+    var batch = KafkaBatches.transactional(producerId(partition), 0, 0, "a");
+    var initProducer =
+        new TakeStep(
+            "t" + partition,
+            new Enter(Optional.empty(), 60_000),
+            OptionalLong.of(producerId(partition)));
+    return List.of(
+        DataCommand.OfTransaction.of(initProducer),
+        new DataCommand.Append(
+            TOPIC, partition, batch, Optional.of(new DedupToken.OfBatch(false, 1))));
+  }
+
+  private static QueueKey queueKey(int partition) {
+    return new QueueKey(TOPIC, partition, 7);
+  }
+
+  private static long producerId(int partition) {
+    return 10L + partition;
+  }
+
+  private static List<Integer> partitionsWithState(ReplayedStore source, Tag tag) {
+    return Stream.of(0, 1)
+        .filter(partition -> hasState(component(source, tag), partition))
+        .toList();
+  }
+
+  private static StateComponent component(ReplayedStore source, Tag tag) {
+    return source.store.components().stream()
+        .filter(component -> component.tag() == tag)
+        .findAny()
+        .orElseThrow();
+  }
+
+  private byte[] section(Tag tag) {
+    return component(replica, tag).capture().get();
+  }
+
+  private void apply(DataCommand command) throws IOException {
+    Entry entry = new Entry(journal.size() + 1, 1, 1000, DataEntryCodec.encode(List.of(command)));
+    journal.add(entry);
+    replica.store.apply(entry);
+  }
+}
