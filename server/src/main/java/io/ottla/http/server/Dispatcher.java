@@ -208,25 +208,7 @@ final class Dispatcher {
       checkArrived(client);
       counts.answered(arriving.route, reply);
       audit.write(request, client, arriving.route, arriving.caller, arriving.read, reply.status());
-      // A wait that was ended leaves the thread interrupted; writing would then close the socket.
-      boolean interrupted = Thread.interrupted();
-      boolean closes = interrupted || stopping || !request.persists() || !body.isWhole();
-      ReplyWriter writer = new ReplyWriter(slowClients, client);
-      switch (reply) {
-        case Reply.Whole there ->
-            writer.send(
-                Gzip.ifWanted(there, request.headers(), memory.answer()),
-                request.isHead(),
-                after(request, closes));
-        case Reply.Streamed streamed -> {
-          stream(streamed, request, writer, memory.answer());
-          return false;
-        }
-      }
-      if (!body.isWhole()) {
-        body.drain(slowClients.limits().arrival());
-      }
-      return !closes;
+      return sendResponse(request, client, body, reply, memory);
     } catch (DataReader.InsufficientDataAvailableException e) {
       throw new CloseConnectionException("The client is gone.", e);
     } catch (InterruptedException e) {
@@ -236,6 +218,35 @@ final class Dispatcher {
       admission.left(client);
       inFlight.decrementAndGet();
     }
+  }
+
+  /** Writes the response, and returns whether the connection can serve another request. */
+  private boolean sendResponse(
+      RequestHead request,
+      WatchedClient client,
+      StreamingRequestBody body,
+      Reply reply,
+      RequestMemory memory)
+      throws InterruptedException {
+    // A wait that was ended leaves the thread interrupted; writing would then close the socket.
+    boolean interrupted = Thread.interrupted();
+    boolean closes = interrupted || stopping || !request.persists() || !body.isWhole();
+    ReplyWriter writer = new ReplyWriter(slowClients, client);
+    switch (reply) {
+      case Reply.Whole there ->
+          writer.send(
+              Gzip.ifWanted(there, request.headers(), memory.answer()),
+              request.isHead(),
+              after(request, closes));
+      case Reply.Streamed streamed -> {
+        stream(streamed, request, writer, memory.answer());
+        return false;
+      }
+    }
+    if (!body.isWhole()) {
+      body.drain(slowClients.limits().arrival());
+    }
+    return !closes;
   }
 
   private Reply answerAsLeader(
