@@ -32,4 +32,9 @@ public sealed interface ServiceResult<T> {
       case Refused<T>(ServiceError refusal) -> new Refused<>(refusal);
     };
   }
+
+  /** Transforms the value with a function that cannot fail. An error is returned unchanged. */
+  default <R> ServiceResult<R> map(Function<? super T, R> mapper) {
+    return then(value -> ok(mapper.apply(value)));
+  }
 }

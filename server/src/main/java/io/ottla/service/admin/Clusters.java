@@ -112,7 +112,7 @@ public final class Clusters {
             Optional.empty(),
             OptionalInt.empty(),
             OptionalDouble.empty());
-    return deployment.ifNoCluster(() -> create(request).then(_ -> ServiceResult.ok(Done.DONE)));
+    return deployment.ifNoCluster(() -> create(request).map(_ -> Done.DONE));
   }
 
   private static ServiceResult<Cluster> invalid(String field, String detail) {
@@ -143,7 +143,7 @@ public final class Clusters {
     return deployment
         .readyCluster(Optional.of(cluster))
         .then(found -> SplitCluster.into(brokers, found, deployment.nodes()))
-        .then(split -> ServiceResult.ok(ClusterDescriptions.of(split)));
+        .map(split -> ClusterDescriptions.of(split));
   }
 
   /** Deletes the cluster, and answers once its directory is removed. */
@@ -202,17 +202,15 @@ public final class Clusters {
   private record FoundBroker(Cluster cluster, Broker broker) {}
 
   private ServiceResult<FoundBroker> find(String cluster, int brokerId) {
-    return deployment
-        .readyCluster(Optional.of(cluster))
-        .then(
-            found ->
-                found
-                    .broker(brokerId)
-                    .map(broker -> ServiceResult.ok(new FoundBroker(found, broker)))
-                    .orElseGet(
-                        () ->
-                            ServiceResult.refused(
-                                ErrorCode.BROKER_NOT_FOUND,
-                                "cluster " + cluster + " has no broker " + brokerId)));
+    return deployment.readyCluster(Optional.of(cluster)).then(found -> findBroker(found, brokerId));
+  }
+
+  private static ServiceResult<FoundBroker> findBroker(Cluster cluster, int brokerId) {
+    var broker = cluster.broker(brokerId);
+    if (broker.isEmpty()) {
+      return ServiceResult.refused(
+          ErrorCode.BROKER_NOT_FOUND, "cluster " + cluster.name() + " has no broker " + brokerId);
+    }
+    return ServiceResult.ok(new FoundBroker(cluster, broker.get()));
   }
 }

@@ -257,7 +257,7 @@ public final class Topics {
 
   /** Returns the refusal that {@link #alter} would give before it changes anything, if any. */
   public ServiceResult<Done> checkChange(TopicRequest request) {
-    return planChange(request).then(change -> ServiceResult.ok(Done.DONE));
+    return planChange(request).map(change -> Done.DONE);
   }
 
   private ServiceResult<PlannedChange> planChange(TopicRequest request) {
@@ -304,29 +304,30 @@ public final class Topics {
                 change.partitions(),
                 topic.groupOfPartition().getFirst()),
             timeout)
-        .then(
-            result ->
-                switch (result) {
-                  case MetadataResult.TopicAltered altered ->
-                      awaitConfigured(cluster, altered.topic(), deadlineNanos)
-                          .then(served -> ServiceResult.ok(TopicDescriptions.of(cluster, served)));
-                  case MetadataResult.PartitionsShrink shrink ->
-                      ServiceResult.refused(
-                          ServiceError.of(
-                                  ErrorCode.PARTITIONS_CANNOT_SHRINK,
-                                  "topic "
-                                      + topic.name()
-                                      + " has "
-                                      + shrink.current()
-                                      + " partitions; it can only get more")
-                              .inField("partitions"));
-                  case MetadataResult.TopicUnknown unknown ->
-                      ServiceResult.refused(
-                          ErrorCode.TOPIC_NOT_FOUND,
-                          "topic " + topic.name() + " was deleted meanwhile");
-                  case MetadataResult other ->
-                      throw new IllegalStateException("alter topic gave " + other);
-                });
+        .then(result -> completeAlter(cluster, topic, result, deadlineNanos));
+  }
+
+  private ServiceResult<TopicDescription> completeAlter(
+      Cluster cluster, Topic topic, MetadataResult result, long deadlineNanos) {
+    return switch (result) {
+      case MetadataResult.TopicAltered altered ->
+          awaitConfigured(cluster, altered.topic(), deadlineNanos)
+              .map(served -> TopicDescriptions.of(cluster, served));
+      case MetadataResult.PartitionsShrink shrink ->
+          ServiceResult.refused(
+              ServiceError.of(
+                      ErrorCode.PARTITIONS_CANNOT_SHRINK,
+                      "topic "
+                          + topic.name()
+                          + " has "
+                          + shrink.current()
+                          + " partitions; it can only get more")
+                  .inField("partitions"));
+      case MetadataResult.TopicUnknown unknown ->
+          ServiceResult.refused(
+              ErrorCode.TOPIC_NOT_FOUND, "topic " + topic.name() + " was deleted meanwhile");
+      case MetadataResult other -> throw new IllegalStateException("alter topic gave " + other);
+    };
   }
 
   /** Deletes the topic, and answers once no leader serves its partitions. */

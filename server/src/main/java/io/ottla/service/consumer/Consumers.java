@@ -16,7 +16,6 @@ import io.ottla.state.group.GroupReply.Membership;
 import io.ottla.state.group.GroupRequest;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.StartFrom;
-import io.ottla.state.metadata.Topic;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -115,19 +114,17 @@ public final class Consumers {
   private ServiceResult<ServingCluster> cluster(NewConsumer request) {
     List<String> topics = request.settings().topics();
     ServiceResult<ServingCluster> cluster =
-        at(0, directory.topic(request.cluster(), topics.getFirst()))
-            .then(found -> ServiceResult.ok(found.cluster()));
+        at(0, directory.topic(request.cluster(), topics.getFirst())).map(found -> found.cluster());
     for (int i = 1; i < topics.size(); i++) {
       int index = i;
-      cluster =
-          cluster.then(
-              one -> {
-                ServiceResult<Topic> topic =
-                    at(index, ConsumerLookup.topic(one, topics.get(index)));
-                return topic.then(_ -> ServiceResult.ok(one));
-              });
+      cluster = cluster.then(found -> requireTopic(found, topics, index));
     }
     return cluster;
+  }
+
+  private static ServiceResult<ServingCluster> requireTopic(
+      ServingCluster cluster, List<String> topics, int index) {
+    return at(index, ConsumerLookup.topic(cluster, topics.get(index))).map(_ -> cluster);
   }
 
   /** Returns the same answer; the refusal of a topic also names the topic's index. */
@@ -172,8 +169,7 @@ public final class Consumers {
             Optional.empty(),
             0,
             MemberClient.UNKNOWN);
-    return MemberPoll.plan(made, coordinators.of(made.cluster(), group), poll)
-        .then(_ -> ServiceResult.ok(membership));
+    return MemberPoll.plan(made, coordinators.of(made.cluster(), group), poll).map(_ -> membership);
   }
 
   /**
@@ -189,7 +185,7 @@ public final class Consumers {
     return coordinators
         .of(found.cluster(), group)
         .decide(s -> s.coordinator().heartbeat(heartbeat, s.topics(), s.nowMs()))
-        .then(granted -> ServiceResult.ok(ConsumerMembership.of(found, granted.value())));
+        .map(granted -> ConsumerMembership.of(found, granted.value()));
   }
 
   /**
@@ -198,16 +194,15 @@ public final class Consumers {
    * waiting poll ends.
    */
   public ServiceResult<Done> delete(long consumerId) {
-    return consumers
-        .find(consumerId)
-        .then(
-            found -> {
-              var member = new MemberName(found.consumer().group(), found.memberId());
-              return coordinators
-                  .leave(found.cluster(), member)
-                  .then(_ -> ConsumerRegistration.forget(found.cluster(), consumerId))
-                  .then(_ -> leaveAgain(found.cluster(), member));
-            });
+    return consumers.find(consumerId).then(found -> leaveAndUnregister(found, consumerId));
+  }
+
+  private ServiceResult<Done> leaveAndUnregister(FoundConsumer found, long consumerId) {
+    var member = new MemberName(found.consumer().group(), found.memberId());
+    return coordinators
+        .leave(found.cluster(), member)
+        .then(_ -> ConsumerRegistration.forget(found.cluster(), consumerId))
+        .then(_ -> leaveAgain(found.cluster(), member));
   }
 
   /**

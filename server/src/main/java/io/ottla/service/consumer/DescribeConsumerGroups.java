@@ -119,17 +119,22 @@ public final class DescribeConsumerGroups {
     }
     CoordinatorRuntime runner = coordinators.of(cluster, name);
     return DescribeOffsets.read(runner, cluster, name, DescribeOffsets::known)
-        .then(
-            seen ->
-                DescribeOffsets.progress(cluster, seen, permit)
-                    .then(
-                        progress ->
-                            lastSeenMs(runner, seen.group())
-                                .then(
-                                    timesMs ->
-                                        ServiceResult.ok(
-                                            describe(
-                                                cluster, seen, progress.partitions(), timesMs)))));
+        .then(positions -> describeWithProgress(cluster, runner, positions));
+  }
+
+  private ServiceResult<GroupDescription> describeWithProgress(
+      ServingCluster cluster, CoordinatorRuntime runner, GroupPositions positions) {
+    return DescribeOffsets.progress(cluster, positions, directory.permit())
+        .then(progress -> describeWithLastSeen(cluster, runner, positions, progress.partitions()));
+  }
+
+  private ServiceResult<GroupDescription> describeWithLastSeen(
+      ServingCluster cluster,
+      CoordinatorRuntime runner,
+      GroupPositions positions,
+      List<PartitionProgress> progress) {
+    return lastSeenMs(runner, positions.group())
+        .map(timesMs -> describe(cluster, positions, progress, timesMs));
   }
 
   private static ServiceResult<Map<MemberName, Long>> lastSeenMs(
@@ -138,7 +143,7 @@ public final class DescribeConsumerGroups {
         group.members().keySet().stream().map(id -> new MemberName(group.name(), id)).toList();
     return runner
         .decide(s -> s.coordinators().lastSeenMs(members, s.nowMs()))
-        .then(granted -> ServiceResult.ok(granted.value()));
+        .map(granted -> granted.value());
   }
 
   private GroupDescription describe(

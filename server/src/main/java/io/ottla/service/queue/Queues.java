@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
@@ -50,8 +51,7 @@ public final class Queues {
 
   /** Returns the queues of a cluster, or of all clusters. */
   public ServiceResult<List<ServedQueue>> list(Optional<String> cluster) {
-    return clusters(cluster)
-        .then(all -> ServiceResult.ok(all.stream().flatMap(one -> in(one).stream()).toList()));
+    return clusters(cluster).map(all -> all.stream().flatMap(one -> in(one).stream()).toList());
   }
 
   /** Returns the queues that this node knows in a cluster. */
@@ -65,28 +65,28 @@ public final class Queues {
   private ServiceResult<List<ServingCluster>> clusters(Optional<String> name) {
     return name.isEmpty()
         ? ServiceResult.ok(directory.clusters())
-        : directory.cluster(name).then(one -> ServiceResult.ok(List.of(one)));
+        : directory.cluster(name).map(one -> List.of(one));
   }
 
   /** Finds a queue in the named cluster, or in the only cluster that has it. */
   public ServiceResult<ServedQueue> find(Optional<String> cluster, String name) {
-    return clusters(cluster)
-        .then(
-            all -> {
-              boolean isKnown =
-                  all.stream()
-                      .anyMatch(one -> one.isSpread() && one.view().queue(name).isPresent());
-              var having =
-                  all.stream()
-                      .filter(
-                          one ->
-                              !one.knows(view -> isKnown || view.queue(name).isPresent())
-                                  || one.view().queue(name).isPresent())
-                      .toList();
-              return having.size() == 1
-                  ? find(having.getFirst(), name)
-                  : directory.cluster(cluster).then(one -> find(one, name));
-            });
+    return clusters(cluster).then(all -> findAmong(all, cluster, name));
+  }
+
+  private ServiceResult<ServedQueue> findAmong(
+      List<ServingCluster> all, Optional<String> cluster, String name) {
+    boolean isKnown =
+        all.stream().anyMatch(one -> one.isSpread() && one.view().queue(name).isPresent());
+    var having =
+        all.stream()
+            .filter(
+                one ->
+                    !one.knows(view -> isKnown || view.queue(name).isPresent())
+                        || one.view().queue(name).isPresent())
+            .toList();
+    return having.size() == 1
+        ? find(having.getFirst(), name)
+        : directory.cluster(cluster).then(one -> find(one, name));
   }
 
   /** Finds a queue. The caller gets only the topics that its rights cover, and must have one. */
@@ -179,7 +179,7 @@ public final class Queues {
         before ->
             served(cluster, before.orElse(empty))
                 .forWorkers()
-                .then(one -> ServiceResult.ok(change.apply(one.queue()))));
+                .map(one -> change.apply(one.queue())));
   }
 
   /** Changes a queue. The change is made anew if another one comes first. */
@@ -219,13 +219,17 @@ public final class Queues {
       wanted = wanted.then(queue -> withTopic(cluster, queue, topic));
     }
     return wanted.then(
-        after ->
-            replace(cluster, before, Optional.of(after))
-                .then(
-                    isDone ->
-                        isDone
-                            ? ServiceResult.ok(served(cluster, after))
-                            : put(cluster, name, topics, change)));
+        after -> replaceOrRetry(cluster, before, after, () -> put(cluster, name, topics, change)));
+  }
+
+  /** Calls {@code retry} if the queue was changed concurrently. */
+  private ServiceResult<ServedQueue> replaceOrRetry(
+      ServingCluster cluster,
+      Optional<Queue> before,
+      Queue after,
+      Supplier<ServiceResult<ServedQueue>> retry) {
+    return replace(cluster, before, Optional.of(after))
+        .then(isReplaced -> isReplaced ? ServiceResult.ok(served(cluster, after)) : retry.get());
   }
 
   private static ServiceResult<Boolean> replace(

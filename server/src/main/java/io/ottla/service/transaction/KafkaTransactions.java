@@ -9,6 +9,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.state.metadata.Names;
 import io.ottla.state.partition.CommandResult.Ruled;
+import io.ottla.state.partition.StoreTransactions;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.transaction.OpenTransactions.OpenTransaction;
 import io.ottla.state.transaction.TransactionResult;
@@ -18,6 +19,7 @@ import io.ottla.state.transaction.TransactionStep.ForceAbort;
 import io.ottla.state.transaction.TransactionStep.JoinGroups;
 import io.ottla.state.transaction.TransactionalId;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -36,22 +38,29 @@ public record KafkaTransactions(Permissions caller, TransactionCoordinators home
    * after five seconds.
    */
   public ServiceResult<Ruled> enter(ServingCluster cluster, String name, Enter enter) {
-    return home(cluster, name)
-        .then(
-            home ->
-                home.state()
-                    .then(
-                        state ->
-                            state.hasMemory() || home.find(name).isPresent()
-                                ? home.step(name, enter)
-                                : ServiceResult.refused(
-                                    ErrorCode.OVERLOADED,
-                                    "there is no memory for one more transactional id"))
-                    .then(
-                        ruled -> {
-                          var _ = isKept(home, ruled);
-                          return ServiceResult.ok(ruled);
-                        }));
+    return home(cluster, name).then(coordinator -> initProducer(coordinator, name, enter));
+  }
+
+  private static ServiceResult<Ruled> initProducer(
+      TransactionCoordinator coordinator, String name, Enter enter) {
+    ServiceResult<Ruled> result =
+        coordinator
+            .state()
+            .then(state -> checkCapacity(coordinator, state, name))
+            .then(_ -> coordinator.step(name, enter));
+    if (result instanceof ServiceResult.Ok<Ruled>(Ruled applied)) {
+      var _ = isKept(coordinator, applied);
+    }
+    return result;
+  }
+
+  private static ServiceResult<Done> checkCapacity(
+      TransactionCoordinator coordinator, StoreTransactions state, String name) {
+    if (state.hasMemory() || coordinator.find(name).isPresent()) {
+      return ServiceResult.ok(Done.DONE);
+    }
+    return ServiceResult.refused(
+        ErrorCode.OVERLOADED, "there is no memory for one more transactional id");
   }
 
   public ServiceResult<Ruled> join(ServingCluster cluster, String name, JoinGroups join) {
@@ -60,14 +69,14 @@ public record KafkaTransactions(Permissions caller, TransactionCoordinators home
 
   /** Commits or aborts. The verdict is {@code BUSY} until all groups show the outcome. */
   public ServiceResult<Ruled> finish(ServingCluster cluster, String name, Finish finish) {
-    return home(cluster, name)
-        .then(
-            home ->
-                home.step(name, finish)
-                    .then(
-                        ruled ->
-                            ServiceResult.ok(
-                                isKept(home, ruled) ? ruled : new Ruled(TransactionResult.BUSY))));
+    return home(cluster, name).then(coordinator -> endTransaction(coordinator, name, finish));
+  }
+
+  private static ServiceResult<Ruled> endTransaction(
+      TransactionCoordinator coordinator, String name, Finish finish) {
+    return coordinator
+        .step(name, finish)
+        .map(result -> isKept(coordinator, result) ? result : new Ruled(TransactionResult.BUSY));
   }
 
   private static boolean isKept(TransactionCoordinator home, Ruled ruled) {
@@ -89,61 +98,63 @@ public record KafkaTransactions(Permissions caller, TransactionCoordinators home
   public ServiceResult<WriteLeave> write(
       ServingCluster cluster, String name, ProducerKey producer, int group, boolean mayBegin) {
     return home(cluster, name)
-        .then(
-            home ->
-                cluster
-                    .dataGroup(group)
-                    .ledHere()
-                    .flatMap(led -> led.transactions().open().of(producer.producerId()))
-                    .filter(open -> open.producer().equals(producer))
-                    .map(OpenTransaction::number)
-                    .or(
-                        () ->
-                            home.find(name)
-                                .filter(id -> id.admits(producer, group))
-                                .map(TransactionalId::number))
-                    .map(number -> ServiceResult.ok(new WriteLeave(TransactionResult.DONE, number)))
-                    .orElseGet(
-                        () ->
-                            home.step(
-                                    name,
-                                    new JoinGroups(
-                                        producer, new TreeSet<>(Set.of(group)), mayBegin))
-                                .then(
-                                    ruled ->
-                                        ServiceResult.ok(
-                                            new WriteLeave(
-                                                ruled.verdict(),
-                                                ruled
-                                                    .id()
-                                                    .map(TransactionalId::number)
-                                                    .orElse(0L))))));
+        .then(coordinator -> joinIfNeeded(cluster, coordinator, name, producer, group, mayBegin));
+  }
+
+  private static ServiceResult<WriteLeave> joinIfNeeded(
+      ServingCluster cluster,
+      TransactionCoordinator coordinator,
+      String name,
+      ProducerKey producer,
+      int group,
+      boolean mayBegin) {
+    Optional<OpenTransaction> open =
+        cluster
+            .dataGroup(group)
+            .ledHere()
+            .flatMap(leader -> leader.transactions().open().of(producer.producerId()));
+    if (open.isPresent() && open.get().producer().equals(producer)) {
+      return ServiceResult.ok(new WriteLeave(TransactionResult.DONE, open.get().number()));
+    }
+    Optional<TransactionalId> id = coordinator.find(name);
+    if (id.isPresent() && id.get().admits(producer, group)) {
+      return ServiceResult.ok(new WriteLeave(TransactionResult.DONE, id.get().number()));
+    }
+    return coordinator
+        .step(name, new JoinGroups(producer, new TreeSet<>(Set.of(group)), mayBegin))
+        .map(
+            result ->
+                new WriteLeave(
+                    result.verdict(), result.id().map(TransactionalId::number).orElse(0L)));
   }
 
   /** Aborts an open transaction for an operator, and fences its producer. */
   public ServiceResult<Done> abort(ServingCluster cluster, String name) {
     TransactionCoordinator home = homes.of(cluster, name);
-    ServiceResult<Ruled> none = ServiceResult.ok(new Ruled(TransactionResult.NOT_OPEN));
-    return LeaderRetry.in(
-            cluster,
-            () ->
-                home.state()
-                    .then(
-                        state ->
-                            state
-                                .table()
-                                .find(name)
-                                .map(id -> home.step(name, new ForceAbort(id.number(), false)))
-                                .orElse(none)))
+    return LeaderRetry.in(cluster, () -> forceAbort(home, name))
+        .then(result -> awaitAbort(home, name, result));
+  }
+
+  private static ServiceResult<Ruled> forceAbort(TransactionCoordinator coordinator, String name) {
+    return coordinator
+        .state()
+        .map(state -> state.table().find(name))
         .then(
-            ruled -> {
-              var _ = isKept(home, ruled);
-              return ruled.verdict() == TransactionResult.DONE
-                  ? ServiceResult.ok(Done.DONE)
-                  : ServiceResult.refused(
-                      ErrorCode.TRANSACTION_NOT_FOUND,
-                      ServiceError.repeated(name) + " has no open transaction");
-            });
+            id ->
+                id.isPresent()
+                    ? coordinator.step(name, new ForceAbort(id.get().number(), false))
+                    : ServiceResult.ok(new Ruled(TransactionResult.NOT_OPEN)));
+  }
+
+  private static ServiceResult<Done> awaitAbort(
+      TransactionCoordinator coordinator, String name, Ruled result) {
+    var _ = isKept(coordinator, result);
+    if (result.verdict() != TransactionResult.DONE) {
+      return ServiceResult.refused(
+          ErrorCode.TRANSACTION_NOT_FOUND,
+          ServiceError.repeated(name) + " has no open transaction");
+    }
+    return ServiceResult.ok(Done.DONE);
   }
 
   private ServiceResult<TransactionCoordinator> home(ServingCluster cluster, String name) {

@@ -28,6 +28,7 @@ import io.ottla.state.group.GroupReply;
 import io.ottla.state.group.decision.Decision;
 import io.ottla.state.partition.DataCommand.OfQueue;
 import io.ottla.state.partition.DataEntryCodec;
+import io.ottla.state.partition.StoreTransactions;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
@@ -102,27 +103,38 @@ public final class PublishAndCommit {
 
   private record HomeVerdict(TransactionResult verdict, Optional<CommitResult> commit) {}
 
+  /**
+   * The steps that differ between publishing only, accepting leases and committing offsets.
+   *
+   * @param input identifies the consumed events, for the checksum in the dedup token
+   * @param coordinator selects the coordinator for the transaction's parts
+   * @param decide proposes the transaction to that coordinator
+   */
+  private record CommitStrategy(
+      String input,
+      Function<List<PromisedPart>, TransactionCoordinator> coordinator,
+      BiFunction<TransactionCoordinator, Promise, ServiceResult<HomeVerdict>> decide) {}
+
   /** Publishes at least one event. */
   public ServiceResult<CommittedTransaction> publish(TransactionRequest request) {
     return directory
         .topic(request.cluster(), request.events().getFirst().topic())
-        .then(
-            found -> {
-              ServingCluster cluster = found.cluster();
-              return run(
-                  cluster,
-                  request,
-                  "",
-                  parts ->
-                      request
-                          .producer()
-                          .map(one -> homes.of(cluster, "" + one.producerId()))
-                          .orElseGet(() -> nearest(cluster, parts)),
-                  PublishAndCommit::decide);
-            });
+        .then(found -> publish(found.cluster(), request));
   }
 
-  private TransactionCoordinator nearest(ServingCluster cluster, List<PromisedPart> parts) {
+  private ServiceResult<CommittedTransaction> publish(
+      ServingCluster cluster, TransactionRequest request) {
+    var strategy =
+        new CommitStrategy(
+            "", parts -> selectCoordinator(cluster, request, parts), PublishAndCommit::decide);
+    return run(cluster, request, strategy);
+  }
+
+  private TransactionCoordinator selectCoordinator(
+      ServingCluster cluster, TransactionRequest request, List<PromisedPart> parts) {
+    if (request.producer().isPresent()) {
+      return homes.of(cluster, Long.toString(request.producer().get().producerId()));
+    }
     return homes.of(
         cluster,
         Stream.concat(
@@ -151,12 +163,11 @@ public final class PublishAndCommit {
               "accept", "accept must have leases that one take of this queue has answered"));
     }
     List<Ack> acks = new ArrayList<>();
-    leases.forEach(
-        lease ->
-            lease
-                .ranges()
-                .forEach(
-                    (first, end) -> acks.add(new Ack(Verdict.ACCEPT, lease.id(), first, end))));
+    for (Lease lease : leases) {
+      lease
+          .ranges()
+          .forEach((first, end) -> acks.add(new Ack(Verdict.ACCEPT, lease.id(), first, end)));
+    }
     ByteBuffer accept =
         DataEntryCodec.encode(
             List.of(new OfQueue(partition.key(), new Work(partition.rules(), 0, 0, false, acks))));
@@ -164,18 +175,25 @@ public final class PublishAndCommit {
         leases.stream()
             .map(lease -> lease.id() + "" + lease.ranges())
             .collect(Collectors.joining());
-    return run(
-        queue.cluster(),
-        request,
-        input,
-        _ -> homes.of(queue.cluster(), partition.group()),
-        (home, promise) -> {
-          var own = new PromisedPart(home.group().number(), PromisedPart.ANY_GROUPS, accept);
-          ServiceResult<HomeVerdict> answer =
-              decide(home, promise.and(new Promise(Optional.empty(), List.of(own))));
-          partition.wakeWorkers();
-          return answer;
-        });
+    var strategy =
+        new CommitStrategy(
+            input,
+            _ -> homes.of(queue.cluster(), partition.group()),
+            (coordinator, transaction) ->
+                decideWithLeases(coordinator, transaction, partition, accept));
+    return run(queue.cluster(), request, strategy);
+  }
+
+  private static ServiceResult<HomeVerdict> decideWithLeases(
+      TransactionCoordinator coordinator,
+      Promise transaction,
+      QueuePartition partition,
+      ByteBuffer accept) {
+    var own = new PromisedPart(coordinator.group().number(), PromisedPart.ANY_GROUPS, accept);
+    ServiceResult<HomeVerdict> result =
+        decide(coordinator, transaction.and(new Promise(Optional.empty(), List.of(own))));
+    partition.wakeWorkers();
+    return result;
   }
 
   /** Publishes and commits, unless the commit's cursor is committed already. */
@@ -191,35 +209,25 @@ public final class PublishAndCommit {
           case CommitRequest.Position _ ->
               throw new IllegalArgumentException("a position cannot tell a repetition");
         };
-    return commit
-        .plan(read)
-        .then(
-            plan -> {
-              ServingCluster cluster = plan.found().cluster();
-              long commitBytes =
-                  (long) plan.partitions() * COMMIT_BYTES + (long) input.length() * ESCAPE_BYTES;
-              return run(
-                  cluster,
-                  request,
-                  input,
-                  _ -> homes.of(cluster, plan.found().consumer().group()),
-                  (home, promise) ->
-                      promise.sizeBytes() + commitBytes > AccumulatorLimits.MAX_SHARE_BYTES
-                              || commitBytes > CoordinatorRuntime.MOST_RECORD_BYTES
-                          ? tooLarge()
-                          : decide(home, promise, plan));
-            });
+    return commit.plan(read).then(plan -> commit(request, plan, input));
   }
 
-  /**
-   * @param input what is finished, for the checksum of a sequence
-   */
+  private ServiceResult<CommittedTransaction> commit(
+      TransactionRequest request, PlannedCommit plan, String input) {
+    ServingCluster cluster = plan.found().cluster();
+    long commitBytes =
+        (long) plan.partitions() * COMMIT_BYTES + (long) input.length() * ESCAPE_BYTES;
+    var strategy =
+        new CommitStrategy(
+            input,
+            _ -> homes.of(cluster, plan.found().consumer().group()),
+            (coordinator, transaction) ->
+                decideWithOffsets(coordinator, transaction, plan, commitBytes));
+    return run(cluster, request, strategy);
+  }
+
   private ServiceResult<CommittedTransaction> run(
-      ServingCluster cluster,
-      TransactionRequest request,
-      String input,
-      Function<List<PromisedPart>, TransactionCoordinator> homeOf,
-      BiFunction<TransactionCoordinator, Promise, ServiceResult<HomeVerdict>> decide) {
+      ServingCluster cluster, TransactionRequest request, CommitStrategy strategy) {
     long startNanos = System.nanoTime();
     if (request.cluster().filter(name -> !name.equals(cluster.name())).isPresent()) {
       return ServiceResult.refused(
@@ -227,132 +235,142 @@ public final class PublishAndCommit {
     }
     return produce
         .prepare(cluster, request.events(), request.producer())
-        .then(
-            events -> {
-              Mark mark = new Mark(0, events.mark().checksum() + input.hashCode());
-              Optional<SequenceDedupToken> claim =
-                  request
-                      .producer()
-                      .map(
-                          one ->
-                              new SequenceDedupToken(
-                                  ProducerKey.ofHttp(one.producerId()),
-                                  one.sequence(),
-                                  Mark.START,
-                                  mark,
-                                  0));
-              return LeaderRetry.in(
-                  cluster,
-                  () ->
-                      events
-                          .parts()
-                          .then(
-                              parts -> {
-                                TransactionCoordinator home = homeOf.apply(parts);
-                                return admit(cluster, home, new Promise(claim, parts))
-                                    .then(promise -> decide.apply(home, promise))
-                                    .then(PublishAndCommit::committed)
-                                    .then(
-                                        ruled -> {
-                                          boolean isReadable =
-                                              home.keep(
-                                                  parts.stream().map(PromisedPart::group).toList(),
-                                                  startNanos + request.timeout().toNanos());
-                                          if (ruled.verdict() == DONE) {
-                                            count(events, startNanos);
-                                          }
-                                          return ServiceResult.ok(
-                                              new CommittedTransaction(
-                                                  isReadable,
-                                                  ruled.verdict() != DONE,
-                                                  ruled.commit()));
-                                        });
-                              }));
-            });
+        .map(events -> new PreparedTransaction(cluster, request, strategy, events, startNanos))
+        .then(prepared -> LeaderRetry.in(cluster, () -> attempt(prepared)));
   }
 
-  private void count(TransactionEvents events, long startNanos) {
-    events.countAsPublished();
-    homes.counts().count("committed", "http");
-    homes.counts().httpNanos().addSince(startNanos);
+  /** The inputs that stay the same when a transaction is retried after a leader change. */
+  private record PreparedTransaction(
+      ServingCluster cluster,
+      TransactionRequest request,
+      CommitStrategy strategy,
+      TransactionEvents events,
+      long startNanos) {
+    Optional<SequenceDedupToken> dedupToken() {
+      if (request.producer().isEmpty()) {
+        return Optional.empty();
+      }
+      ProducerSequence producer = request.producer().get();
+      Mark end = new Mark(0, events.mark().checksum() + strategy.input().hashCode());
+      return Optional.of(
+          new SequenceDedupToken(
+              ProducerKey.ofHttp(producer.producerId()), producer.sequence(), Mark.START, end, 0));
+    }
+  }
+
+  /** Assigns the events to data groups on every attempt, because a split may move partitions. */
+  private ServiceResult<CommittedTransaction> attempt(PreparedTransaction prepared) {
+    return prepared.events().parts().then(parts -> commitParts(prepared, parts));
+  }
+
+  private ServiceResult<CommittedTransaction> commitParts(
+      PreparedTransaction prepared, List<PromisedPart> parts) {
+    TransactionCoordinator coordinator = prepared.strategy().coordinator().apply(parts);
+    Promise transaction = new Promise(prepared.dedupToken(), parts);
+    return coordinator
+        .state()
+        .then(state -> admit(prepared.cluster(), coordinator, state, transaction))
+        .then(admitted -> prepared.strategy().decide().apply(coordinator, admitted))
+        .then(PublishAndCommit::committed)
+        .map(result -> awaitDelivery(prepared, coordinator, parts, result));
+  }
+
+  private CommittedTransaction awaitDelivery(
+      PreparedTransaction prepared,
+      TransactionCoordinator coordinator,
+      List<PromisedPart> parts,
+      HomeVerdict result) {
+    long deadlineNanos = prepared.startNanos() + prepared.request().timeout().toNanos();
+    boolean isReadable =
+        coordinator.keep(parts.stream().map(PromisedPart::group).toList(), deadlineNanos);
+    boolean isDuplicate = result.verdict() != DONE;
+    if (!isDuplicate) {
+      prepared.events().countAsPublished();
+      homes.counts().count("committed", "http");
+      homes.counts().httpNanos().addSince(prepared.startNanos());
+    }
+    return new CommittedTransaction(isReadable, isDuplicate, result.commit());
   }
 
   private static ServiceResult<Promise> admit(
-      ServingCluster cluster, TransactionCoordinator home, Promise promise) {
-    return home.state()
-        .then(
-            state -> {
-              if (state.promises().owedBytes() > MOST_OWED_BYTES) {
-                return ServiceResult.refused(
-                    ServiceError.of(
-                            ErrorCode.OVERLOADED,
-                            "too many events of transactions wait for their partitions")
-                        .retrySoon());
-              }
-              if (promise
-                  .claim()
-                  .filter(claim -> !state.hasMemoryFor(claim.producer()))
-                  .isPresent()) {
-                return ServiceResult.refused(
-                    ServiceError.of(
-                            ErrorCode.TOO_MANY_PRODUCERS,
-                            "there is no memory for one more producer")
-                        .retrySoon());
-              }
-              return home.group()
-                  .shortage()
-                  .map(ServiceError::diskFull)
-                  .or(cluster::allowTransactions)
-                  .<ServiceResult<Promise>>map(ServiceResult::refused)
-                  .orElse(ServiceResult.ok(promise));
-            });
+      ServingCluster cluster,
+      TransactionCoordinator coordinator,
+      StoreTransactions state,
+      Promise transaction) {
+    if (state.promises().owedBytes() > MOST_OWED_BYTES) {
+      return ServiceResult.refused(
+          ServiceError.of(
+                  ErrorCode.OVERLOADED, "too many events of transactions wait for their partitions")
+              .retrySoon());
+    }
+    if (transaction.claim().filter(token -> !state.hasMemoryFor(token.producer())).isPresent()) {
+      return ServiceResult.refused(
+          ServiceError.of(ErrorCode.TOO_MANY_PRODUCERS, "there is no memory for one more producer")
+              .retrySoon());
+    }
+    Optional<ServiceError> error =
+        coordinator.group().shortage().map(ServiceError::diskFull).or(cluster::allowTransactions);
+    return error.isPresent() ? ServiceResult.refused(error.get()) : ServiceResult.ok(transaction);
   }
 
   private static ServiceResult<HomeVerdict> decide(TransactionCoordinator home, Promise promise) {
     return promise.sizeBytes() > AccumulatorLimits.MAX_SHARE_BYTES
         ? tooLarge()
-        : home.decide(promise)
-            .then(ruled -> ServiceResult.ok(new HomeVerdict(ruled.verdict(), Optional.empty())));
+        : home.decide(promise).map(ruled -> new HomeVerdict(ruled.verdict(), Optional.empty()));
   }
 
-  private static ServiceResult<HomeVerdict> decide(
-      TransactionCoordinator home, Promise promise, PlannedCommit plan) {
-    ServiceResult<GrantedValue<HomeVerdict>> answer =
-        home.state()
-            .then(
-                state -> {
-                  if (commitsByItself(home, plan.found())) {
-                    return ServiceResult.refused(
-                        ServiceError.invalid(
-                            "consumer_id",
-                            "this consumer commits by itself, and so before its transaction: create"
-                                + " it with auto_commit=false"));
-                  }
-                  return plan.runner()
-                      .decideWith(
-                          promise,
-                          context ->
-                              decision(
-                                  state.judge(promise.claim(), context.nowMs()), plan, context));
-                });
-    if (answer instanceof ServiceResult.Refused<?>(ServiceError refusal)
-        && refusal.code() == ErrorCode.COORDINATOR_CHANGED) {
-      return ServiceResult.refused(refusal.perhapsAppended());
+  private static ServiceResult<HomeVerdict> decideWithOffsets(
+      TransactionCoordinator coordinator,
+      Promise transaction,
+      PlannedCommit plan,
+      long commitBytes) {
+    if (transaction.sizeBytes() + commitBytes > AccumulatorLimits.MAX_SHARE_BYTES
+        || commitBytes > CoordinatorRuntime.MOST_RECORD_BYTES) {
+      return tooLarge();
     }
-    // The first attempt of this sequence may have been under way during the decision.
-    return answer.then(
-        granted ->
-            ServiceResult.ok(
-                granted.value().verdict() == TransactionResult.ALREADY_COMMITTED
-                        && home.group()
-                            .ledHere()
-                            .filter(
-                                led ->
-                                    led.transactions().judge(promise.claim(), 0)
-                                        == TransactionResult.REPEATED)
-                            .isPresent()
-                    ? new HomeVerdict(TransactionResult.REPEATED, Optional.empty())
-                    : granted.value()));
+    ServiceResult<GrantedValue<HomeVerdict>> result =
+        coordinator
+            .state()
+            .then(state -> proposeWithOffsets(coordinator, state, transaction, plan));
+    if (result instanceof ServiceResult.Refused<?>(ServiceError error)
+        && error.code() == ErrorCode.COORDINATOR_CHANGED) {
+      return ServiceResult.refused(error.perhapsAppended());
+    }
+    return result.map(granted -> recheckDuplicate(coordinator, transaction, granted.value()));
+  }
+
+  private static ServiceResult<GrantedValue<HomeVerdict>> proposeWithOffsets(
+      TransactionCoordinator coordinator,
+      StoreTransactions state,
+      Promise transaction,
+      PlannedCommit plan) {
+    if (commitsByItself(coordinator, plan.found())) {
+      return ServiceResult.refused(
+          ServiceError.invalid(
+              "consumer_id",
+              "this consumer commits by itself, and so before its transaction: create"
+                  + " it with auto_commit=false"));
+    }
+    return plan.runner()
+        .decideWith(
+            transaction,
+            context -> decision(state.judge(transaction.claim(), context.nowMs()), plan, context));
+  }
+
+  /** Detects an earlier attempt with the same sequence that was in flight during the decision. */
+  private static HomeVerdict recheckDuplicate(
+      TransactionCoordinator coordinator, Promise transaction, HomeVerdict result) {
+    if (result.verdict() != TransactionResult.ALREADY_COMMITTED) {
+      return result;
+    }
+    Optional<TransactionResult> current =
+        coordinator
+            .group()
+            .ledHere()
+            .map(leader -> leader.transactions().judge(transaction.claim(), 0));
+    return current.equals(Optional.of(TransactionResult.REPEATED))
+        ? new HomeVerdict(TransactionResult.REPEATED, Optional.empty())
+        : result;
   }
 
   private static boolean commitsByItself(TransactionCoordinator home, FoundConsumer found) {

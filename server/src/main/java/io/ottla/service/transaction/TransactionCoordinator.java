@@ -116,15 +116,14 @@ final class TransactionCoordinator {
   /** Takes a step, with a new producer id if it needs one. */
   ServiceResult<Ruled> step(String name, TransactionStep step) {
     boolean wasOpen = find(name).filter(TransactionalId::hasOpen).isPresent();
-    ServiceResult<Ruled> answer =
-        decide(new TakeStep(name, step, OptionalLong.empty()))
-            .then(
-                ruled ->
-                    ruled.verdict() != TransactionResult.NEEDS_ID
-                        ? ServiceResult.ok(ruled)
-                        : producerIds
-                            .allocate(cluster.name())
-                            .then(id -> decide(new TakeStep(name, step, OptionalLong.of(id)))));
+    ServiceResult<Ruled> answer = decide(new TakeStep(name, step, OptionalLong.empty()));
+    if (answer instanceof ServiceResult.Ok<Ruled>(Ruled first)
+        && first.verdict() == TransactionResult.NEEDS_ID) {
+      answer =
+          producerIds
+              .allocate(cluster.name())
+              .then(id -> decide(new TakeStep(name, step, OptionalLong.of(id))));
+    }
     if (wasOpen
         && answer instanceof ServiceResult.Ok<Ruled>(Ruled ruled)
         && ruled.verdict() == TransactionResult.DONE) {

@@ -8,8 +8,10 @@ import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Response;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.queue.QueuePartition;
+import io.ottla.service.queue.Queues;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Topic;
@@ -82,14 +84,9 @@ final class ShareOffsets {
     var answer = new AlterShareGroupOffsetsResponseData();
     String group = call.body().groupId();
     List<String> names = call.body().topics().stream().map(topic -> topic.topicName()).toList();
-    ServingCluster cluster = call.seat().cluster();
     var found =
         coordinated(call, group, Action.OPERATE)
-            .then(
-                all ->
-                    all.provide(cluster, group, List.of(), same -> same)
-                        .then(call.useCases().shareMembers()::ifEmpty)
-                        .then(_ -> all.provide(cluster, group, names, same -> same)))
+            .then(queues -> addTopicsIfEmpty(call, queues, group, names))
             .then(ServedQueue::whenReady);
     Optional<ServedQueue> queue = orError(found, answer::setErrorCode, answer::setErrorMessage);
     for (var topic : call.body().topics()) {
@@ -108,6 +105,15 @@ final class ShareOffsets {
     return new Response.Ready(new AlterShareGroupOffsetsResponse(answer));
   }
 
+  private static ServiceResult<ServedQueue> addTopicsIfEmpty(
+      Call<?> call, Queues queues, String group, List<String> topics) {
+    ServingCluster cluster = call.seat().cluster();
+    return queues
+        .provide(cluster, group, List.of(), same -> same)
+        .then(call.useCases().shareMembers()::ifEmpty)
+        .then(_ -> queues.provide(cluster, group, topics, same -> same));
+  }
+
   /** Takes topics from the queue. A member that subscribes to one again begins anew. */
   static Response delete(Call<DeleteShareGroupOffsetsRequestData> call) {
     var answer = new DeleteShareGroupOffsetsResponseData();
@@ -117,16 +123,20 @@ final class ShareOffsets {
         old -> old.with(old.sources().stream().filter(s -> !names.contains(s.topic())).toList());
     var altered =
         coordinated(call, group, Action.OPERATE)
-            .then(
-                all ->
-                    all.find(call.seat().cluster(), group)
-                        .then(call.useCases().shareMembers()::ifEmpty)
-                        .then(queue -> all.alter(queue, without)));
+            .then(queues -> alterIfEmpty(call, queues, group, without));
     if (orError(altered, answer::setErrorCode, answer::setErrorMessage).isPresent()) {
       for (String name : names) {
         answer.responses().add(new DeleteShareGroupOffsetsResponseTopic().setTopicName(name));
       }
     }
     return new Response.Ready(new DeleteShareGroupOffsetsResponse(answer));
+  }
+
+  private static ServiceResult<ServedQueue> alterIfEmpty(
+      Call<?> call, Queues queues, String group, UnaryOperator<Queue> change) {
+    return queues
+        .find(call.seat().cluster(), group)
+        .then(call.useCases().shareMembers()::ifEmpty)
+        .then(queue -> queues.alter(queue, change));
   }
 }

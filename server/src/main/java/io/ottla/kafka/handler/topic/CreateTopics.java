@@ -84,13 +84,16 @@ final class CreateTopics implements Handler<CreateTopicsRequestData> {
       CreatableTopic topic) {
     return Administration.operable(call, topic.name())
         .then(_ -> described)
-        .then(
-            cluster -> {
-              Optional<CreatableTopicResult> impossible = impossible(cluster, topic);
-              return impossible.isPresent()
-                  ? ServiceResult.ok(impossible.get())
-                  : settings(cluster, topic).then(config -> make(call, cluster, topic, config));
-            });
+        .then(cluster -> validateAndCreate(call, cluster, topic));
+  }
+
+  private static ServiceResult<CreatableTopicResult> validateAndCreate(
+      Call<CreateTopicsRequestData> call, ClusterDescription cluster, CreatableTopic topic) {
+    Optional<CreatableTopicResult> rejected = impossible(cluster, topic);
+    if (rejected.isPresent()) {
+      return ServiceResult.ok(rejected.get());
+    }
+    return settings(cluster, topic).then(config -> make(call, cluster, topic, config));
   }
 
   /** Returns the answer to a request that wants replicas or partitions as they cannot be. */
@@ -159,7 +162,7 @@ final class CreateTopics implements Handler<CreateTopicsRequestData> {
     if (call.body().validateOnly()) {
       return topics
           .checkCreation(request)
-          .then(plan -> ServiceResult.ok(made(cluster, topic, plan.partitions(), plan.config())));
+          .map(plan -> made(cluster, topic, plan.partitions(), plan.config()));
     }
     return topics
         .create(request)

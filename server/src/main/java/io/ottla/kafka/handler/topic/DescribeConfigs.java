@@ -99,15 +99,14 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
     return call.useCases()
         .describeTopics(call.rights())
         .one(Administration.clusterName(call), name)
-        .then(
-            topic ->
-                Administration.cluster(call)
-                    .then(
-                        cluster ->
-                            ServiceResult.ok(
-                                SettingValue.of(topic.config(), cluster).stream()
-                                    .map(value -> ofTopic(call.body(), value))
-                                    .toList())));
+        .then(topic -> describeSettings(call, topic.config()));
+  }
+
+  private static ServiceResult<List<DescribeConfigsResourceResult>> describeSettings(
+      Call<DescribeConfigsRequestData> call, TopicConfig config) {
+    return Administration.cluster(call)
+        .map(cluster -> SettingValue.of(config, cluster))
+        .map(values -> values.stream().map(value -> ofTopic(call.body(), value)).toList());
   }
 
   private static DescribeConfigsResourceResult ofTopic(
@@ -145,14 +144,13 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
           ErrorCode.INVALID_REQUEST, "this is broker %d: ask the other one".formatted(brokerId));
     }
     return Administration.cluster(call)
-        .then(
+        .map(
             cluster ->
-                ServiceResult.ok(
-                    name.isEmpty()
-                        ? List.of()
-                        : BrokerConfigs.of(cluster, brokerId, createsOnFirstUse).stream()
-                            .map(DescribeConfigs::ofBroker)
-                            .toList()));
+                name.isEmpty()
+                    ? List.of()
+                    : BrokerConfigs.of(cluster, brokerId, createsOnFirstUse).stream()
+                        .map(DescribeConfigs::ofBroker)
+                        .toList());
   }
 
   private static DescribeConfigsResourceResult ofBroker(BrokerConfigs.BrokerConfig setting) {

@@ -5,6 +5,7 @@ import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.ClusterDescription.BrokerDescription;
 import io.ottla.service.admin.TopicDescription;
 import io.ottla.service.admin.TopicDescription.PartitionDescription;
@@ -26,17 +27,7 @@ final class DescribeLogDirs implements Handler<DescribeLogDirsRequestData> {
   @Override
   public Response handle(Call<DescribeLogDirsRequestData> call) {
     ServiceResult<DescribeLogDirsResult> described =
-        Administration.cluster(call)
-            .then(
-                cluster ->
-                    call.useCases()
-                        .describeTopics(call.rights())
-                        .all(Administration.clusterName(call))
-                        .then(
-                            topics ->
-                                ServiceResult.ok(
-                                    directory(call, cluster.brokers())
-                                        .setTopics(held(call, topics)))));
+        Administration.cluster(call).then(cluster -> describe(call, cluster));
     return new Response.Ready(
         new DescribeLogDirsResponse(
             switch (described) {
@@ -46,6 +37,14 @@ final class DescribeLogDirs implements Handler<DescribeLogDirsRequestData> {
                   new DescribeLogDirsResponseData()
                       .setErrorCode(Administration.errorOf(refusal).code());
             }));
+  }
+
+  private static ServiceResult<DescribeLogDirsResult> describe(
+      Call<DescribeLogDirsRequestData> call, ClusterDescription cluster) {
+    return call.useCases()
+        .describeTopics(call.rights())
+        .all(Administration.clusterName(call))
+        .map(topics -> directory(call, cluster.brokers()).setTopics(held(call, topics)));
   }
 
   private static DescribeLogDirsResult directory(Call<?> call, List<BrokerDescription> brokers) {

@@ -69,13 +69,15 @@ final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRe
           && TopicSettings.find(setting.name()) instanceof ServiceResult.Refused) {
         continue; // no topic has it. MirrorMaker deletes all that its source has not chosen
       }
-      config =
-          config.then(
-              before ->
-                  TopicSettings.find(setting.name())
-                      .then(known -> changed(known, setting, before, cluster)));
+      config = config.then(before -> applySetting(setting, before, cluster));
     }
     return config;
+  }
+
+  private static ServiceResult<TopicConfig> applySetting(
+      AlterableConfig setting, TopicConfig before, ClusterDescription cluster) {
+    return TopicSettings.find(setting.name())
+        .then(known -> changed(known, setting, before, cluster));
   }
 
   private static ServiceResult<TopicConfig> changed(

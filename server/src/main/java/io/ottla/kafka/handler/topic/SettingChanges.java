@@ -71,11 +71,18 @@ final class SettingChanges {
     return call.useCases()
         .describeTopics(call.rights())
         .one(Administration.clusterName(call), name)
-        .then(
-            (TopicDescription topic) ->
-                change
-                    .apply(topic.config(), cluster)
-                    .then(config -> alter(call, topic, config, isTrial)));
+        .then(topic -> applyChange(call, cluster, topic, isTrial, change));
+  }
+
+  private static ServiceResult<Done> applyChange(
+      Call<?> call,
+      ClusterDescription cluster,
+      TopicDescription topic,
+      boolean validateOnly,
+      ConfigChange change) {
+    return change
+        .apply(topic.config(), cluster)
+        .then(config -> alter(call, topic, config, validateOnly));
   }
 
   private static ServiceResult<Done> alter(
@@ -100,7 +107,7 @@ final class SettingChanges {
             Optional.of(wanted.timestampType()).filter(type -> type != present.timestampType()));
     return isTrial || wanted.equals(present)
         ? topics.checkChange(request)
-        : topics.alter(request).then(altered -> ServiceResult.ok(Done.DONE));
+        : topics.alter(request).map(altered -> Done.DONE);
   }
 
   private static OptionalLong changed(long wanted, long present) {

@@ -143,12 +143,11 @@ public final class ClusterBackup implements AutoCloseable {
     try {
       ServiceResult<ClusterBackup> opened =
           BackupBoundary.of(cluster, topics, wholeCluster)
-              .then(
+              .map(
                   heading ->
-                      ServiceResult.ok(
-                          new ClusterBackup(
-                              cluster, topics, groups, heading, held, bytesPerSecond, onClose)))
-              .then(backup -> pause.undecided().then(backup::without));
+                      new ClusterBackup(
+                          cluster, topics, groups, heading, held, bytesPerSecond, onClose))
+              .then(backup -> backup.withoutOpenTransactions(pause));
       isOpen = opened instanceof ServiceResult.Ok<ClusterBackup>;
       return opened;
     } finally {
@@ -156,6 +155,10 @@ public final class ClusterBackup implements AutoCloseable {
         held.forEach(cluster.holds()::release);
       }
     }
+  }
+
+  private ServiceResult<ClusterBackup> withoutOpenTransactions(CommitPause pause) {
+    return pause.undecided().then(this::without);
   }
 
   /** Returns the description of what the backup will hold. */

@@ -44,23 +44,20 @@ final class CommitPause implements AutoCloseable {
    * that never had a transaction.
    */
   ServiceResult<Done> begin() {
-    return reports(_ -> true)
-        .then(
-            reports -> {
-              if (reports.stream().noneMatch(TransactionReport::isUsed)) {
-                return ServiceResult.ok(Done.DONE);
-              }
-              for (DataGroup group : cluster.dataGroups()) {
-                paused.add(group);
-                if (!group
-                    .submit(new PauseCommits(LONGEST.toMillis()))
-                    .equals(CommandResult.DONE)) {
-                  return notNow();
-                }
-              }
-              return reports(report -> report.owedBytes() == 0)
-                  .then(_ -> ServiceResult.ok(Done.DONE));
-            });
+    return reports(_ -> true).then(this::pauseAndDrain);
+  }
+
+  private ServiceResult<Done> pauseAndDrain(List<TransactionReport> reports) {
+    if (reports.stream().noneMatch(TransactionReport::isUsed)) {
+      return ServiceResult.ok(Done.DONE);
+    }
+    for (DataGroup group : cluster.dataGroups()) {
+      paused.add(group);
+      if (!group.submit(new PauseCommits(LONGEST.toMillis())).equals(CommandResult.DONE)) {
+        return notNow();
+      }
+    }
+    return reports(report -> report.owedBytes() == 0).map(_ -> Done.DONE);
   }
 
   /**
@@ -68,33 +65,27 @@ final class CommitPause implements AutoCloseable {
    * may have passed meanwhile.
    */
   ServiceResult<Map<PartitionId, List<TransactionRange>>> undecided() {
-    return reports(_ -> true)
-        .then(
-            reports -> {
-              Map<PartitionId, List<TransactionRange>> open = new HashMap<>();
-              for (TransactionReport report : reports) {
-                report
-                    .writes()
-                    .forEach(
-                        (producerId, writes) ->
-                            writes.forEach(
-                                write ->
-                                    open.computeIfAbsent(
-                                            new PartitionId(write.topicId(), write.partition()),
-                                            _ -> new ArrayList<>())
-                                        .add(
-                                            new TransactionRange(
-                                                producerId,
-                                                write.offset(),
-                                                TransactionRange.OPEN))));
-              }
-              boolean hasHeld =
-                  paused.size() == reports.size()
-                      && System.nanoTime() - startNanos < LONGEST.toNanos() / 2;
-              return hasHeld || reports.stream().noneMatch(TransactionReport::isUsed)
-                  ? ServiceResult.ok(open)
-                  : notNow();
-            });
+    return reports(_ -> true).then(this::openRanges);
+  }
+
+  private ServiceResult<Map<PartitionId, List<TransactionRange>>> openRanges(
+      List<TransactionReport> reports) {
+    Map<PartitionId, List<TransactionRange>> open = new HashMap<>();
+    for (TransactionReport report : reports) {
+      for (var producer : report.writes().entrySet()) {
+        for (var write : producer.getValue()) {
+          var partition = new PartitionId(write.topicId(), write.partition());
+          var range =
+              new TransactionRange(producer.getKey(), write.offset(), TransactionRange.OPEN);
+          open.computeIfAbsent(partition, _ -> new ArrayList<>()).add(range);
+        }
+      }
+    }
+    boolean hasHeld =
+        paused.size() == reports.size() && System.nanoTime() - startNanos < LONGEST.toNanos() / 2;
+    return hasHeld || reports.stream().noneMatch(TransactionReport::isUsed)
+        ? ServiceResult.ok(open)
+        : notNow();
   }
 
   private ServiceResult<List<TransactionReport>> reports(Predicate<TransactionReport> isAwaited) {

@@ -31,6 +31,7 @@ import io.ottla.state.partition.CommandResult;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.transaction.OpenTransactions.HeldOffsets;
 import io.ottla.state.transaction.TransactionCommand.HoldOffsets;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -109,7 +110,7 @@ public final class GroupOffsets {
             coordinators
                 .of(cluster, request.group())
                 .decide(s -> s.coordinators().commit(commit, s.topics(), s.nowMs()))
-                .then(granted -> ServiceResult.ok(granted.value())));
+                .map(granted -> granted.value()));
   }
 
   /**
@@ -119,49 +120,37 @@ public final class GroupOffsets {
    */
   public ServiceResult<CommitOutcome> hold(
       ServingCluster cluster, KafkaCommitRequest request, ProducerKey producer, long number) {
-    CoordinatorRuntime runner = coordinators.of(cluster, request.group());
-    DataGroup group = GroupCoordinators.dataGroupOf(cluster, request.group());
-    return checked(
-        cluster,
-        request,
-        commit ->
-            mayCommit(runner, commit)
-                .then(
-                    reply -> {
-                      if (!(reply instanceof ClassicReply.Ready) || commit.offsets().isEmpty()) {
-                        return ServiceResult.ok(reply);
-                      }
-                      List<GroupRecord> records = new ArrayList<>();
-                      commit
-                          .offsets()
-                          .forEach(
-                              (partition, offset) ->
-                                  records.add(
-                                      new GroupRecord.OffsetSet(
-                                          commit.group(), partition, offset)));
-                      Optional<HeldOffsets> held =
-                          runner
-                              .entryOf(records)
-                              .filter(
-                                  entry ->
-                                      entry.remaining() <= MOST_HELD_BYTES
-                                          && cluster.groupRoom().hasRoomFor(entry.remaining()))
-                              .map(
-                                  entry ->
-                                      new HeldOffsets(
-                                          commit.group(),
-                                          new TreeSet<>(commit.offsets().keySet()),
-                                          entry));
-                      if (held.isEmpty()) {
-                        return ServiceResult.ok(ClassicReply.refused(ClassicGroupError.GROUP_FULL));
-                      }
-                      return group
-                              .submit(new HoldOffsets(producer, number, held.get()))
-                              .equals(CommandResult.DONE)
-                          ? mayCommit(runner, commit)
-                          : ServiceResult.refused(
-                              ErrorCode.NOT_READY, "the offsets are not held yet");
-                    }));
+    return checked(cluster, request, commit -> holdIfMember(cluster, commit, producer, number));
+  }
+
+  private ServiceResult<ClassicReply<Acknowledged>> holdIfMember(
+      ServingCluster cluster, ClassicRequest.Commit commit, ProducerKey producer, long number) {
+    CoordinatorRuntime runner = coordinators.of(cluster, commit.group());
+    DataGroup group = GroupCoordinators.dataGroupOf(cluster, commit.group());
+    ServiceResult<ClassicReply<Acknowledged>> membership = mayCommit(runner, commit);
+    boolean isAllowed = membership instanceof ServiceResult.Ok<?>(ClassicReply.Ready<?> _);
+    if (!isAllowed || commit.offsets().isEmpty()) {
+      return membership;
+    }
+    ByteBuffer entry = runner.entryOf(offsetRecords(commit)).orElse(null);
+    if (entry == null
+        || entry.remaining() > MOST_HELD_BYTES
+        || !cluster.groupRoom().hasRoomFor(entry.remaining())) {
+      return ServiceResult.ok(ClassicReply.refused(ClassicGroupError.GROUP_FULL));
+    }
+    var held = new HeldOffsets(commit.group(), new TreeSet<>(commit.offsets().keySet()), entry);
+    if (!group.submit(new HoldOffsets(producer, number, held)).equals(CommandResult.DONE)) {
+      return ServiceResult.refused(ErrorCode.NOT_READY, "the offsets are not held yet");
+    }
+    return mayCommit(runner, commit);
+  }
+
+  private static List<GroupRecord> offsetRecords(ClassicRequest.Commit commit) {
+    List<GroupRecord> records = new ArrayList<>();
+    for (var offset : commit.offsets().entrySet()) {
+      records.add(new GroupRecord.OffsetSet(commit.group(), offset.getKey(), offset.getValue()));
+    }
+    return records;
   }
 
   /** Older producers do not say for which member they commit, and Kafka lets them. */
@@ -170,10 +159,9 @@ public final class GroupOffsets {
     boolean isAnonymous = commit.generation() < 0 && commit.caller().memberId().isEmpty();
     return runner
         .decide(s -> s.coordinators().mayCommit(commit, s.topics(), s.nowMs()))
-        .then(
+        .map(
             granted ->
-                ServiceResult.ok(
-                    isAnonymous ? new ClassicReply.Ready<>(new Acknowledged()) : granted.value()));
+                isAnonymous ? new ClassicReply.Ready<>(new Acknowledged()) : granted.value());
   }
 
   /**
@@ -186,15 +174,17 @@ public final class GroupOffsets {
         .map(
             led ->
                 led.transactions().open().heldFor(group).stream()
-                    .flatMap(
-                        held ->
-                            cluster
-                                .view()
-                                .topic(held.topicId())
-                                .map(
-                                    topic -> new CommittedPartition(topic.name(), held.partition()))
-                                .stream())
+                    .flatMap(held -> withTopicName(cluster, held).stream())
                     .collect(Collectors.toSet()));
+  }
+
+  /** Returns empty if the topic no longer exists. */
+  private static Optional<CommittedPartition> withTopicName(
+      ServingCluster cluster, TopicPartition partition) {
+    return cluster
+        .view()
+        .topic(partition.topicId())
+        .map(topic -> new CommittedPartition(topic.name(), partition.partition()));
   }
 
   private ServiceResult<CommitOutcome> checked(
@@ -226,7 +216,7 @@ public final class GroupOffsets {
     }
     var commit =
         new ClassicRequest.Commit(request.group(), request.caller(), request.generation(), offsets);
-    return decide.apply(commit).then(reply -> ServiceResult.ok(new CommitOutcome(reply, refusals)));
+    return decide.apply(commit).map(reply -> new CommitOutcome(reply, refusals));
   }
 
   /**
@@ -297,21 +287,15 @@ public final class GroupOffsets {
             Comparator.comparing(CommittedPartition::topic)
                 .thenComparingInt(CommittedPartition::partition));
     LogBounds bounds = LeaderOffsets.now(cluster);
-    group
-        .offsets()
-        .forEach(
-            (partition, offset) ->
-                cluster
-                    .view()
-                    .topic(partition.topicId())
-                    .filter(topic -> shows(cluster, group.name(), topic.name()))
-                    .ifPresent(
-                        topic ->
-                            named.put(
-                                new CommittedPartition(topic.name(), partition.partition()),
-                                offset.isUnfit()
-                                    ? offset
-                                    : offset.at(bounds.stillIs(partition, offset)))));
+    for (var entry : group.offsets().entrySet()) {
+      Optional<CommittedPartition> partition = withTopicName(cluster, entry.getKey());
+      if (partition.isPresent() && shows(cluster, group.name(), partition.get().topic())) {
+        CommittedOffset offset = entry.getValue();
+        named.put(
+            partition.get(),
+            offset.isUnfit() ? offset : offset.at(bounds.stillIs(entry.getKey(), offset)));
+      }
+    }
     return named;
   }
 
@@ -342,21 +326,29 @@ public final class GroupOffsets {
     return coordinators
         .of(cluster, group)
         .decide(s -> s.classic().forgetOffsets(group, found, s.nowMs()))
-        .then(
-            granted ->
-                ServiceResult.ok(
-                    switch (granted.value()) {
-                      case ClassicReply.Ready<List<TopicPartition>>(List<TopicPartition> stay) -> {
-                        stay.forEach(id -> refused.put(names.get(id), ErrorCode.GROUP_ACTIVE));
-                        yield new ClassicReply.Ready<>(
-                            partitions.stream()
-                                .map(one -> Optional.ofNullable(refused.get(one)))
-                                .toList());
-                      }
-                      case ClassicReply.Refused<List<TopicPartition>>(ClassicGroupError refusal) ->
-                          ClassicReply.refused(refusal);
-                      case ClassicReply.Waiting<List<TopicPartition>> _ ->
-                          throw new IllegalStateException("nobody else is asked");
-                    }));
+        .map(granted -> deletionErrors(granted.value(), partitions, names, refused));
+  }
+
+  /**
+   * Adds the partitions that are still in use to {@code errors}, and lists all in request order.
+   */
+  private static ClassicReply<List<Optional<ErrorCode>>> deletionErrors(
+      ClassicReply<List<TopicPartition>> reply,
+      List<CommittedPartition> requested,
+      Map<TopicPartition, CommittedPartition> names,
+      Map<CommittedPartition, ErrorCode> errors) {
+    return switch (reply) {
+      case ClassicReply.Ready<List<TopicPartition>>(List<TopicPartition> inUse) -> {
+        inUse.forEach(id -> errors.put(names.get(id), ErrorCode.GROUP_ACTIVE));
+        yield new ClassicReply.Ready<>(
+            requested.stream()
+                .map(partition -> Optional.ofNullable(errors.get(partition)))
+                .toList());
+      }
+      case ClassicReply.Refused<List<TopicPartition>>(ClassicGroupError error) ->
+          ClassicReply.refused(error);
+      case ClassicReply.Waiting<List<TopicPartition>> _ ->
+          throw new IllegalStateException("deleting offsets never waits for other members");
+    };
   }
 }

@@ -75,15 +75,13 @@ public final class CommitOffsets {
 
   private ServiceResult<CommitResult> commitNow(CommitRequest request) {
     return switch (request) {
-      case CommitRequest.ByConsumer asked ->
-          plan(asked)
-              .then(
-                  plan ->
-                      plan.runner()
-                          .decide(plan.decision())
-                          .then(granted -> ServiceResult.ok(plan.result(granted.value()))));
+      case CommitRequest.ByConsumer asked -> plan(asked).then(CommitOffsets::execute);
       case CommitRequest.Reset asked -> reset.reset(asked);
     };
+  }
+
+  private static ServiceResult<CommitResult> execute(PlannedCommit plan) {
+    return plan.runner().decide(plan.decision()).map(granted -> plan.result(granted.value()));
   }
 
   /**

@@ -54,15 +54,17 @@ final class ResetOffsets {
     }
     return directory
         .topicIn(request.cluster(), request.topic(), Optional.of(request.group()))
-        .then(
-            found ->
-                ConsumerRegistration.queueRefusal(found.cluster(), request.group())
-                    .<ServiceResult<TopicRef>>map(ServiceResult::refused)
-                    .orElse(ServiceResult.ok(found)))
-        .then(
-            found ->
-                LeaderRetry.in(found.cluster(), () -> targets(found, request))
-                    .then(targets -> reset(found.cluster(), request, targets)));
+        .then(topic -> resetTopic(topic, request));
+  }
+
+  private ServiceResult<CommitResult> resetTopic(TopicRef topic, CommitRequest.Reset request) {
+    Optional<ServiceError> error =
+        ConsumerRegistration.queueRefusal(topic.cluster(), request.group());
+    if (error.isPresent()) {
+      return ServiceResult.refused(error.get());
+    }
+    return LeaderRetry.in(topic.cluster(), () -> targets(topic, request))
+        .then(targets -> reset(topic.cluster(), request, targets));
   }
 
   /**
@@ -122,12 +124,11 @@ final class ResetOffsets {
     return coordinators
         .of(cluster, request.group())
         .decide(s -> s.coordinator().reset(reset, bounds, s.nowMs()))
-        .then(
+        .map(
             granted ->
-                ServiceResult.ok(
-                    new CommitResult(
-                        OptionalLong.empty(),
-                        request.group(),
-                        CommitOffsets.committed(granted.value()))));
+                new CommitResult(
+                    OptionalLong.empty(),
+                    request.group(),
+                    CommitOffsets.committed(granted.value())));
   }
 }

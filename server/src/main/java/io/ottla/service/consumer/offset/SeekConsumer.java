@@ -44,12 +44,12 @@ public final class SeekConsumer {
 
   /** Moves the positions. A poll of the consumer that is under way ends. */
   public ServiceResult<SeekResult> seek(SeekRequest request) {
-    return consumers
-        .find(request.consumerId())
-        .then(
-            found ->
-                LeaderRetry.in(found.cluster(), () -> targets(found, request))
-                    .then(targets -> seek(found, runner(found), targets)));
+    return consumers.find(request.consumerId()).then(found -> resolveAndSeek(found, request));
+  }
+
+  private ServiceResult<SeekResult> resolveAndSeek(FoundConsumer found, SeekRequest request) {
+    return LeaderRetry.in(found.cluster(), () -> targets(found, request))
+        .then(targets -> seek(found, runner(found), targets));
   }
 
   private CoordinatorRuntime runner(FoundConsumer found) {

@@ -102,7 +102,7 @@ public final class MemberPoll implements AutoCloseable {
       ReadLimits limits) {
     return plan(found, runner, request)
         .then(granted -> permitted(found, granted))
-        .then(granted -> ServiceResult.ok(new MemberPoll(found, runner, granted, batches, limits)));
+        .map(granted -> new MemberPoll(found, runner, granted, batches, limits));
   }
 
   /** Refuses a poll that would read a topic which the caller may not read. */
@@ -167,21 +167,25 @@ public final class MemberPoll implements AutoCloseable {
   private static ServiceResult<GrantedValue<PollPlan>> start(
       ServingCluster cluster, CoordinatorRuntime runner, GrantedValue<PollPlan> granted) {
     PollPlan plan = granted.value();
-    return plan.starts().isEmpty()
-        ? ServiceResult.ok(granted)
-        : LeaderRetry.in(cluster, () -> StartOffsets.find(cluster, plan.starts()))
-            .then(
-                offsets ->
-                    offsets.isEmpty()
-                        ? ServiceResult.ok(granted)
-                        : runner
-                            .decide(
-                                granted.coordination(),
-                                s -> s.coordinator().started(plan, offsets, s.bounds(), s.nowMs()))
-                            .then(
-                                started ->
-                                    ServiceResult.ok(
-                                        new GrantedValue<>(started, granted.coordination()))));
+    if (plan.starts().isEmpty()) {
+      return ServiceResult.ok(granted);
+    }
+    return LeaderRetry.in(cluster, () -> StartOffsets.find(cluster, plan.starts()))
+        .then(offsets -> startAt(runner, granted, offsets));
+  }
+
+  private static ServiceResult<GrantedValue<PollPlan>> startAt(
+      CoordinatorRuntime runner,
+      GrantedValue<PollPlan> granted,
+      Map<TopicPartition, Long> offsets) {
+    if (offsets.isEmpty()) {
+      return ServiceResult.ok(granted);
+    }
+    return runner
+        .decide(
+            granted.coordination(),
+            s -> s.coordinator().started(granted.value(), offsets, s.bounds(), s.nowMs()))
+        .map(started -> new GrantedValue<>(started, granted.coordination()));
   }
 
   /**
