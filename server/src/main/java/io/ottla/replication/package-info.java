@@ -1,7 +1,7 @@
 /**
- * Replicated groups on Apache Ratis. {@link io.ottla.replication.RaftBroker} runs one broker's
- * replicas; the packages below hold its parts. No other layer imports Ratis. Called by {@code
- * broker} and {@code metadata}.
+ * Raft groups on Apache Ratis. {@link io.ottla.replication.RaftBroker} runs the replicas of one
+ * broker. No other layer imports Ratis: {@code state} implements the state machine interface of
+ * {@code replication.api}, and {@code cluster} starts and stops the brokers.
  */
 @NullMarked
 package io.ottla.replication;

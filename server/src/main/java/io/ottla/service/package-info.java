@@ -1,7 +1,7 @@
 /**
- * The use cases of Ottla, one class each, and the services that they build on. {@link
- * io.ottla.service.Services} lists the use cases that {@code http} calls. ARCHITECTURE.md describes
- * the job of each package.
+ * The operations that Ottla offers to clients, independent of the wire protocol. The HTTP and Kafka
+ * handlers obtain them from {@link io.ottla.service.Services}. Only this package, {@code admin} and
+ * {@code monitoring} may use {@code cluster.runtime}; the others work through {@code cluster.api}.
  */
 @NullMarked
 package io.ottla.service;

@@ -1,7 +1,7 @@
 /**
- * The routes: one class for each noun, with one method for each request. A method reads the
- * request, calls a use case with the caller's rights, and writes the answer. It runs on the
- * request's thread.
+ * The HTTP request handlers: one class per resource, with one method per route. A method parses the
+ * request, calls a service with the principal's permissions, and builds the response, on the
+ * request's thread. Larger features, such as events, queues and backups, have subpackages.
  */
 @NullMarked
 package io.ottla.http.handler;

@@ -1,6 +1,6 @@
 /**
- * A request as its handler sees it, and the two kinds of handlers. The packages of the routes, from
- * {@code cluster} to {@code upload}, depend on this one.
+ * The request as a handler receives it, and the interfaces for buffered and streaming handlers.
+ * Used by {@code http.handler} and {@code http.server}.
  */
 @NullMarked
 package io.ottla.http.routing;

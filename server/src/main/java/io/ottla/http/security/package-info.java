@@ -1,4 +1,7 @@
-/** Admission: who sends a request, whether the caller may stay, and what one address may have. */
+/**
+ * Authenticates HTTP requests, and enforces the limits per principal and per client address. The
+ * subpackage {@code tls} handles certificates and handshakes.
+ */
 @NullMarked
 package io.ottla.http.security;
 

@@ -1,6 +1,6 @@
 /**
- * Histograms that the code keeps of its own work. Any thread adds to them, and takes no lock. They
- * know nothing of the program that reads them.
+ * Histograms and per-topic traffic counters. Any thread may update them. Independent of the format
+ * in which metrics are exported.
  */
 @NullMarked
 package io.ottla.platform.metrics;

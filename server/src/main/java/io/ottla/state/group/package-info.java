@@ -1,7 +1,7 @@
 /**
- * Consumer groups. A {@code HttpGroupCoordinator} turns requests into records and replies. A {@code
- * GroupTable} turns records into state. This package uses no clock, no disk and no threads of its
- * own. The {@code broker} package calls it.
+ * The coordinator logic of consumer groups. A coordinator turns a request into records and a
+ * response, and {@link io.ottla.state.group.model.GroupTable} applies the committed records. Uses
+ * no clock, disk or threads; {@code service.coordinator} drives it.
  */
 @NullMarked
 package io.ottla.state.group;

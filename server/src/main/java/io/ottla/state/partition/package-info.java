@@ -1,7 +1,8 @@
 /**
- * The replica of a data group: its partitions' files, its consumer groups, and the format of the
- * entries that change them. The group's apply thread applies the entries. Any thread may read
- * through {@link io.ottla.state.partition.PartitionReader}.
+ * The state machine of a data group: its partition logs, its {@code StateComponent}s (consumer
+ * groups, queues and transactions), and the formats of its entries and checkpoints. The group's
+ * apply thread applies the entries. Any thread may read through {@link
+ * io.ottla.state.partition.PartitionReader}.
  */
 @NullMarked
 package io.ottla.state.partition;

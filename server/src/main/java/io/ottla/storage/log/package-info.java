@@ -1,7 +1,7 @@
 /**
- * One partition's bytes on disk: record batches, segments, indexes, retention and recovery. This
- * package knows nothing of replication, topics or HTTP. The {@code broker} package calls it. Each
- * partition has one writer, the group's apply thread, and any number of readers.
+ * The log of one partition: its sequence of segments, with retention, compaction and recovery.
+ * Independent of replication and topics; used by {@code state.partition}. A log has one writer, its
+ * group's apply thread, and any number of readers.
  */
 @NullMarked
 package io.ottla.storage.log;

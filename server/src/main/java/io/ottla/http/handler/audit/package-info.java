@@ -1,6 +1,6 @@
 /**
  * Who calls, and what callers have done: the routes for both, and the entries of the audit log that
- * are in memory. The server's room adds the entries.
+ * are in memory. {@code http.server} adds the entries.
  */
 @NullMarked
 package io.ottla.http.handler.audit;

@@ -1,0 +1,8 @@
+/**
+ * Data formats and local files: record batches, segments, partition logs, backup archives and the
+ * SQL catalog. Independent of replication.
+ */
+@NullMarked
+package io.ottla.storage;
+
+import org.jspecify.annotations.NullMarked;
