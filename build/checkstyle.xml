@@ -1,7 +1,7 @@
 <?xml version="1.0"?>
 <!DOCTYPE module PUBLIC "-//Checkstyle//DTD Checkstyle Configuration 1.3//EN" "https://checkstyle.org/dtds/configuration_1_3.dtd">
 <!-- Sizes and a few shapes. A file that meets its limit has a second job: cut it there, not at a line count. No check here needs the syntax, which Checkstyle reads slowly:
-     MethodSizesTest in `conventions` has those that do. -->
+     MethodSizesTest in `qa/architecture` has those that do. -->
 <module name="Checker">
   <property name="severity" value="error"/>
   <module name="BeforeExecutionExclusionFileFilter"><property name="fileNamePattern" value="module\-info\.java$"/></module>

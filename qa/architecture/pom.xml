@@ -11,7 +11,7 @@
   </parent>
 
   <artifactId>ottla-architecture</artifactId>
-  <name>Ottla conventions</name>
+  <name>Ottla architecture tests</name>
   <description>CONTRIBUTING's rules about the tree, as tests.</description>
 
   <dependencies>

@@ -1,4 +1,4 @@
-package io.ottla.conventions;
+package io.ottla.architecture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

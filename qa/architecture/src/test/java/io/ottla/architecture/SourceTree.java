@@ -1,4 +1,4 @@
-package io.ottla.conventions;
+package io.ottla.architecture;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;

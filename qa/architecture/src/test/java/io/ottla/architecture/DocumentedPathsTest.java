@@ -1,4 +1,4 @@
-package io.ottla.conventions;
+package io.ottla.architecture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -20,7 +20,9 @@ import org.junit.jupiter.api.Test;
  */
 class DocumentedPathsTest {
   private static final Pattern FENCE = Pattern.compile("(?ms)^\\s*```.*?^\\s*```");
-  static final Pattern LINK = Pattern.compile("\\]\\(([^)#\\s]+)[^)]*\\)");
+  private static final Pattern USER_PAGE =
+      Pattern.compile("README\\.md|docs/(?!internals/|decisions/).*\\.md");
+  private static final Pattern LINK = Pattern.compile("\\]\\(([^)#\\s]+)[^)]*\\)");
   private static final Pattern SECTION_LINK = Pattern.compile("\\]\\(([\\w./-]+\\.md)?#([^)]+)\\)");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
   private static final Pattern WORD = Pattern.compile("`([^`\\s]+)`");
@@ -72,6 +74,24 @@ class DocumentedPathsTest {
     assertThat(missing).as("sections that documents link to and that do not exist").isEmpty();
   }
 
+  @Test
+  void theIndexLinksToEveryUserPage() throws IOException {
+    SourceTree tree = SourceTree.read();
+    Path index = Path.of("docs/README.md");
+
+    List<Path> linked =
+        LINK.matcher(prose(tree, index))
+            .results()
+            .map(link -> index.resolveSibling(link.group(1)).normalize())
+            .toList();
+
+    assertThat(tree.files())
+        .filteredOn(
+            file -> USER_PAGE.matcher(SourceTree.slashed(file)).matches() && !file.equals(index))
+        .isNotEmpty()
+        .isSubsetOf(linked);
+  }
+
   /** Returns the anchors of all headings, as GitHub derives them. */
   private static List<String> anchors(String text) {
     return HEADING
@@ -108,8 +128,10 @@ class DocumentedPathsTest {
       return false;
     }
     String path = word.startsWith("./") ? word.substring(2) : word;
+    String first = path.split("/", -1)[0];
+    // A path that omits the leading "qa/" is reported as missing, not ignored.
     boolean beginsInTheRoot =
-        path.contains("/") && tree.exists(path.substring(0, path.indexOf('/')));
+        path.contains("/") && (tree.exists(first) || tree.exists("qa/" + first));
     return beginsInTheRoot || word.startsWith("./") || SOURCE_FILE.matcher(word).matches();
   }
 
