@@ -201,8 +201,8 @@ groups:
           summary: Readers in cluster {{ $labels.cluster }} wait for a transaction that is {{ $value | humanizeDuration }} old.
           description: GET /transaction names it. If its producer is gone, abort it with DELETE /transaction/ID.
 
-      - alert: OttlaPromiseIsLate
-        expr: ottla_promise_oldest_seconds > 10
+      - alert: OttlaTransactionOutboxIsLate
+        expr: ottla_transaction_outbox_oldest_seconds > 10
         for: 1m
         labels:
           severity: warning

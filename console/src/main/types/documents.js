@@ -12,7 +12,7 @@ var SetAsideDirectory;
 
 /**
  * @typedef {{cluster_id: string, name: string, num_brokers: number, replication_factor: number, durability: string,
- *   retention_ms: number, brokers: !Array<Broker>, set_aside: (!Array<SetAsideDirectory>|undefined)}}
+ *   retention_ms: number, brokers: !Array<Broker>, quarantined: (!Array<SetAsideDirectory>|undefined)}}
  */
 var ClusterDocument;
 
@@ -150,7 +150,7 @@ var ProblemDocument;
 /**
  * The answers that are lists, and those of several routes in one.
  *
- * @typedef {{clusters: !Array<!ClusterDocument>, not_served: (!Array<!LostCluster>|undefined), nodes: !Array<!NodeDocument>,
+ * @typedef {{clusters: !Array<!ClusterDocument>, offline: (!Array<!LostCluster>|undefined), nodes: !Array<!NodeDocument>,
  *   moves: !Array<!MoveDocument>,
  *   topics: !Array<!TopicSummary>, groups: !Array<!GroupSummary>, tokens: !Array<!TokenDocument>,
  *   consumers: !Array<!ConsumerSummary>, producers: !Array<!ProducerDocument>, entries: !Array<!AuditEntry>, name: ?string,

@@ -32,7 +32,7 @@ final class Programs {
   static final String LINES =
       ("serve" + SETTINGS + "config" + SETTINGS)
           + """
-          recover --adopt= --all-groups --alone --broker= --cluster= --data-dir= --execute --from-broker= --group= --log-directory=
+          recover --adopt= --all-groups --broker= --cluster= --data-dir= --execute --from-broker= --group= --log-directory= --standalone
           demo --keep --nodes= --url=
           bench --brokers= --keyed --partitions= --scenario= --seconds= --url= --value-size= --warm-up=
           bench upload --brokers= --connections= --events= --form= --partitions= --rounds= --url=

@@ -74,7 +74,7 @@ class CompletionTest {
                 "torture --faults ''"))
         .containsExactly(
             "--data-dir --disk-reserve-mib --disk-reserve",
-            "--all-groups --alone --adopt",
+            "--all-groups --adopt",
             "--help --version --keep --nodes --url",
             "upload client read tail idle producers transact restart nodes",
             "--connections",

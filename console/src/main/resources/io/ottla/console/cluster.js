@@ -32,7 +32,7 @@ export function Cluster({ name }) {
       h(Durability, { cluster }),
       h(Traffic, { query: { cluster: name } }),
       h(Brokers, { cluster, reload: live.reload }),
-      h(SetAside, { directories: cluster.set_aside }),
+      h(SetAside, { directories: cluster.quarantined }),
     ]),
     mayOperate() && h(DeleteSection, { what: 'cluster', onClick: () => setDeleting(true) }, 'Deleting a cluster deletes all its topics and groups.'),
     isDeleting && h(DeleteCluster, { name, onClose: () => setDeleting(false) }),

@@ -35,7 +35,7 @@ export function Overview() {
     View,
     { title: 'Overview', actions: create('topic', 'main') },
     h('div', { class: 'verdicts' }, h(Alerts), h(GroupVerdicts, { groups: groups.value ?? [] })),
-    h(Loaded, { live }, ({ clusters, not_served: notServed = [], nodes, moves }) => [
+    h(Loaded, { live }, ({ clusters, offline: notServed = [], nodes, moves }) => [
       notServed.map((lost) => h(Notice, { kind: 'error', key: lost.log_directory }, `The cluster ${lost.name ?? `in ${lost.log_directory}`} is not served (${lost.state}). ${lost.reason ?? ''}`)),
       clusters.map((cluster) => h(Durability, { key: cluster.name, cluster })),
       clusters.length > 0 && h(Loaded, { live: topics }, (all) => h(Activity, { clusters, topics: all, groups })),
@@ -136,7 +136,7 @@ function Disks({ clusters }) {
   const live = useLive(
     async (signal) => {
       const [disks, ...outlines] = await Promise.all([disksNow(signal), ...clusters.map((name) => get(pathOf('cluster', name), { view: 'summary' }, signal))]);
-      return { disks, setAside: outlines.flatMap((cluster) => cluster.set_aside) };
+      return { disks, setAside: outlines.flatMap((cluster) => cluster.quarantined) };
     },
     [clusters.join('\n')],
     30_000,

@@ -11,7 +11,7 @@ import { link } from './route.js';
 import { Rows, Table, clusterColumn } from './table.js';
 import { Badge, Dialog, Form, Loaded, Refusal, Section, Stats, View } from './ui.js';
 
-const COUNTS = [['new', 'New'], ['in_work', 'In work'], ['waiting', 'Waiting'], ['dead', 'Dead']];
+const COUNTS = [['new', 'New'], ['in_flight', 'In work'], ['waiting', 'Waiting'], ['dead', 'Dead']];
 const LETTERS_SHOWN = 50;
 const VALUE_CHARS = 60;
 

@@ -50,11 +50,11 @@ public final class RecoverMain implements Callable<Integer> {
   /** The ways to recover, at most one of which is chosen. */
   private static final class Recovery {
     @Option(
-        names = "--alone",
+        names = "--standalone",
         required = true,
         description =
             "Make one of several nodes a server of its own, if all others are lost for good.")
-    private boolean alone;
+    private boolean standalone;
 
     @ArgGroup(exclusive = false)
     private @Nullable Adoption adoption;
@@ -160,7 +160,7 @@ public final class RecoverMain implements Callable<Integer> {
 
   private ServiceResult<List<String>> answer(RecoverDeployment recover, Recovery chosen)
       throws IOException {
-    if (chosen.alone) {
+    if (chosen.standalone) {
       return recover.leaveNodes(execute);
     }
     Salvage salvage = chosen.salvage;

@@ -211,7 +211,7 @@ class KafkaToolsIT {
     assertThat(curl.run(queue + "/ack", "-d", "{\"accept\":" + held.get("lease") + "}"))
         .contains("\"lost\":[]");
     assertThat(curl.run(queue))
-        .contains("\"new\":0,\"in_work\":0,\"waiting\":0,\"dead\":0,\"accepted\":300");
+        .contains("\"new\":0,\"in_flight\":0,\"waiting\":0,\"dead\":0,\"accepted\":300");
     manageShareGroup(release, name);
   }
 

@@ -77,7 +77,7 @@ class ExampleAnswersIT {
   /** The values that differ between two runs. */
   private static final List<Mask> MASKS =
       List.of(
-          new Mask("[0-9]+(?=,\"whole\")", "<bytes>"),
+          new Mask("[0-9]+(?=,\"in_sync\")", "<bytes>"),
           new Mask("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}", "<uuid>"),
           new Mask("20\\d\\d-?\\d\\d-?\\d\\dT[\\d:.]+Z", "<time>"),
           new Mask("(?<=\":)\\d{13}\\b", "<milliseconds>"),
@@ -92,7 +92,7 @@ class ExampleAnswersIT {
 
   private record Mask(String pattern, String name) {}
 
-  private final Golden golden = Golden.named("answers");
+  private final Golden golden = Golden.named("responses");
 
   @TempDir private Path directory;
   @AutoClose private ServerProcess server;

@@ -171,7 +171,7 @@ class MoreNodesIT {
           .atMost(LONG)
           .untilAsserted(
               () ->
-                  assertThat(api.get("/node").body().findValuesAsString("whole"))
+                  assertThat(api.get("/node").body().findValuesAsString("in_sync"))
                       .hasSize(6)
                       .containsOnly("true"));
     }
@@ -181,7 +181,7 @@ class MoreNodesIT {
 
     for (String step :
         List.of(
-            "--alone",
+            "--standalone",
             "--log-directory=c1 --broker=5 --adopt=../node-2/data/c1/broker-5",
             "--cluster=c1 --all-groups --from-broker=1",
             "--cluster=c1 --all-groups --from-broker=5")) {
@@ -300,9 +300,9 @@ class MoreNodesIT {
         .untilAsserted(
             () -> {
               JsonNode all = load.ask(api -> api.get("/node")).expect(200);
-              int brokers = all.findValues("whole").size();
+              int brokers = all.findValues("in_sync").size();
               assertThat(all.required("moves")).isEmpty();
-              assertThat(all.findValuesAsString("whole")).as("%s", all).containsOnly("true");
+              assertThat(all.findValuesAsString("in_sync")).as("%s", all).containsOnly("true");
               assertThat(
                       all.findValues("brokers").stream()
                           .map(JsonNode::size)
@@ -372,7 +372,7 @@ class MoreNodesIT {
       for (int partition = 0; partition < 6; partition++) {
         assertThat(read(api, partition)).isEqualTo(eventsEach);
       }
-      assertThat(api.get("/node").expect(200).findValuesAsString("whole"))
+      assertThat(api.get("/node").expect(200).findValuesAsString("in_sync"))
           .hasSize(6)
           .containsOnly("true");
     }

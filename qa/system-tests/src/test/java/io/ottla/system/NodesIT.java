@@ -283,7 +283,7 @@ class NodesIT {
     TestServer left = new TestServer(directory.resolve("node-1"));
     String data = left.dataDirectory().toString();
 
-    for (String step : List.of("--alone", "--cluster=c1 --all-groups --from-broker=1")) {
+    for (String step : List.of("--standalone", "--cluster=c1 --all-groups --from-broker=1")) {
       List<String> options = new ArrayList<>(List.of("--data-dir", data, "--execute"));
       options.addAll(List.of(step.split(" ", -1)));
       TestServer.Ended ended = left.recover(options.toArray(String[]::new));

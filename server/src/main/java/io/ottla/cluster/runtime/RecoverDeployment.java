@@ -305,7 +305,7 @@ public final class RecoverDeployment implements AutoCloseable {
     return ServiceResult.refused(
         ErrorCode.BROKER_FAILED,
         "these directories belong to one of several nodes, and a recovery cannot reach the others:"
-            + " if they are lost for good, --alone has to come first");
+            + " if they are lost for good, --standalone has to come first");
   }
 
   private static ServiceResult<List<String>> noCluster(String cluster) {

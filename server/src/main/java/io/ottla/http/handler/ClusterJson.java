@@ -28,7 +28,7 @@ record ClusterJson(
     List<BrokerJson> brokers,
     Optional<String> kafka,
     Instant createdAt,
-    @JsonInclude(Include.NON_ABSENT) Optional<List<SetAsideJson>> setAside,
+    @JsonInclude(Include.NON_ABSENT) Optional<List<SetAsideJson>> quarantined,
     @JsonInclude(Include.NON_ABSENT) Optional<List<TopicOutlineJson>> topics) {
 
   /** A directory that was set aside from a broker's place. */

@@ -73,7 +73,7 @@ public final class ClusterRoutes {
   }
 
   record ListedClusters(
-      List<ClusterJson> clusters, @JsonInclude(Include.NON_EMPTY) List<Unserved> notServed) {}
+      List<ClusterJson> clusters, @JsonInclude(Include.NON_EMPTY) List<Unserved> offline) {}
 
   /** A cluster that is on disk, but is not served. */
   record Unserved(

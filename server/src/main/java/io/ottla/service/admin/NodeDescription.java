@@ -26,9 +26,9 @@ public record NodeDescription(
   /**
    * A broker at its home.
    *
-   * @param whole whether the broker runs, and has everything
+   * @param inSync whether the broker is running and all its replicas are in sync
    */
-  public record HostedBroker(String cluster, int id, long sizeBytes, boolean whole) {}
+  public record HostedBroker(String cluster, int id, long sizeBytes, boolean inSync) {}
 
   /**
    * A broker on its way.

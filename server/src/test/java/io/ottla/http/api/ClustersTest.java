@@ -86,12 +86,12 @@ class ClustersTest {
   void showsWhatWasSetAside() throws IOException {
     Path aside =
         served.directory().resolve("c1/broker-2.set-aside-0001-20260102T030405Z-older-copy");
-    assertThat(api.get("/cluster/c1").ok(200).get("set_aside")).isEmpty();
+    assertThat(api.get("/cluster/c1").ok(200).get("quarantined")).isEmpty();
     Files.createDirectories(aside.resolve("topics"));
     Files.write(aside.resolve("topics/some"), new byte[10]);
 
     JsonNode outline = api.get("/cluster/c1?view=summary").ok(200);
-    JsonNode shown = outline.get("set_aside");
+    JsonNode shown = outline.get("quarantined");
 
     assertThat(shown).hasSize(1);
     assertThat(shown.get(0).get("path").asString()).isEqualTo(aside.toRealPath().toString());

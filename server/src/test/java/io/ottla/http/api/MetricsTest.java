@@ -217,6 +217,6 @@ class MetricsTest {
   @Test
   void aServerThatIsAloneHasNoMetricsOfNodes() {
     assertThat(MetricsPage.read(api).sampleNames())
-        .noneMatch(name -> name.startsWith("ottla_node_") || name.startsWith("ottla_passed_"));
+        .noneMatch(name -> name.startsWith("ottla_node_") || name.startsWith("ottla_forwarded_"));
   }
 }

@@ -128,12 +128,12 @@ class NodesTest {
   @Test
   void requestsThatArePassedOnAreCountedWhereTheyArrive() {
     int asked = nodes.leading() % 3 + 1;
-    double before = metrics(asked).value("ottla_passed_request_duration_seconds_count");
+    double before = metrics(asked).value("ottla_forwarded_request_duration_seconds_count");
 
     eventually(
         () -> {
           nodes.api(asked).get("/topic").ok(200);
-          assertThat(metrics(asked).value("ottla_passed_request_duration_seconds_count"))
+          assertThat(metrics(asked).value("ottla_forwarded_request_duration_seconds_count"))
               .isGreaterThan(before);
         });
   }
@@ -168,10 +168,10 @@ class NodesTest {
                 .contains("no node leads"));
 
     nodes.api(last).get("/health/ready?scope=node").ok(200);
-    double before = metrics(last).value("ottla_passed_request_failures_total");
+    double before = metrics(last).value("ottla_forwarded_request_failures_total");
     nodes.api(last).get("/topic").problem(503, "no_leader");
     MetricsPage page = metrics(last);
-    assertThat(page.value("ottla_passed_request_failures_total")).isEqualTo(before + 1);
+    assertThat(page.value("ottla_forwarded_request_failures_total")).isEqualTo(before + 1);
     for (int other : ALL) {
       assertThat(page.value("ottla_node_leader", "node", "" + other)).isZero();
       if (other != last) {

@@ -98,7 +98,7 @@ class QueuesTest {
     send("POST", path + "/redrive", "{'events':[{'topic':'$','partition':0,'offset':2}]}").ok(200);
     assertThat(api.delete(path + "/dead").ok(200).get("count").asInt()).isOne();
     assertThat(values(take("'max_events':9"))).containsExactly(2);
-    assertThat(counts()).isEqualTo("in_work=1 accepted=1");
+    assertThat(counts()).isEqualTo("in_flight=1 accepted=1");
   }
 
   @Test
@@ -118,7 +118,7 @@ class QueuesTest {
     assertThat(served.guardedMs() - beforeMs).isGreaterThanOrEqualTo(300);
     assertThat(List.of(values(job), values(later))).containsExactly(List.of(1), List.of(3));
     assertThat(values(api.get("/events?partition=0&topic=" + name).ok(200))).hasSize(4);
-    assertThat(counts()).isEqualTo("in_work=1 waiting=3");
+    assertThat(counts()).isEqualTo("in_flight=1 waiting=3");
   }
 
   @Test
@@ -227,7 +227,7 @@ class QueuesTest {
     Files.write(segment, rotten, StandardOpenOption.WRITE);
 
     assertThat(values(take("'wait_ms':30000"))).containsExactly(2);
-    assertThat(counts()).isEqualTo("in_work=1 dead=1");
+    assertThat(counts()).isEqualTo("in_flight=1 dead=1");
 
     Files.write(segment, whole, StandardOpenOption.WRITE);
     send("POST", path + "/redrive", "{}").ok(200);
@@ -268,14 +268,14 @@ class QueuesTest {
       int leader = api.get("/topic/" + name).ok(200).findValue("leader").asInt();
       send("POST", "/cluster/main/brokers/" + leader + "/stop", "{'mode':'crash'}").ok(200);
       await().atMost(ServedNodes.PATIENCE).until(() -> api.get(path).status() == 200);
-      assertThat(counts()).isEqualTo("new=1 in_work=1 waiting=1 dead=1");
+      assertThat(counts()).isEqualTo("new=1 in_flight=1 waiting=1 dead=1");
     }
     try (ServedDeployment own = ServedDeployment.open(directory)) {
       api = own.api();
       await().atMost(ServedNodes.PATIENCE).until(() -> api.get(path).status() == 200);
       assertThat(values(take("'id':'w'"))).containsExactly(1);
       assertThat(values(take("'max_events':9,'accept':" + job.get("lease")))).containsExactly(3);
-      assertThat(counts()).isEqualTo("in_work=1 waiting=1 dead=1 accepted=1");
+      assertThat(counts()).isEqualTo("in_flight=1 waiting=1 dead=1 accepted=1");
     }
   }
 
@@ -300,7 +300,7 @@ class QueuesTest {
   /** Returns the counts that are not 0. */
   private String counts() {
     JsonNode queue = api.get(path).ok(200);
-    return Stream.of("new", "in_work", "waiting", "dead", "accepted", "expired")
+    return Stream.of("new", "in_flight", "waiting", "dead", "accepted", "expired")
         .filter(count -> queue.get(count).asLong() != 0)
         .map(count -> count + "=" + queue.get(count))
         .collect(Collectors.joining(" "));

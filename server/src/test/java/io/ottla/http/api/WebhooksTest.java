@@ -146,10 +146,10 @@ class WebhooksTest {
           .until(() -> api.get("/webhook/refuses").ok(200).get("state").asString().equals("down"));
       for (String other : List.of("hangs", "refuses")) {
         JsonNode counts = api.get("/webhook/" + other).ok(200);
-        assertThat(counts.get("in_work").asInt()).isLessThanOrEqualTo(10);
+        assertThat(counts.get("in_flight").asInt()).isLessThanOrEqualTo(10);
         assertThat(counts.get("new").asInt())
             .isGreaterThan(20)
-            .isEqualTo(60 - counts.get("in_work").asInt() - counts.get("waiting").asInt());
+            .isEqualTo(60 - counts.get("in_flight").asInt() - counts.get("waiting").asInt());
       }
     }
   }

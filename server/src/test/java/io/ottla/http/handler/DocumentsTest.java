@@ -160,7 +160,7 @@ class DocumentsTest {
             "host":"127.0.0.1","port":8080,"kafka_port":9092,"state":"running","directory":"c1/broker-1"},{"id":2,\
             "host":"127.0.0.1","port":8080,"state":"failed","directory":"c1/broker-2",\
             "reason":"disk\\n\\t</b>é"}],"kafka":"127.0.0.1:9092","created_at":"2025-10-09T08:53:20Z"}],\
-            "not_served":[{"log_directory":"old","state":"unlisted","reason":"it is not listed"},\
+            "offline":[{"log_directory":"old","state":"unlisted","reason":"it is not listed"},\
             {"log_directory":"c2","name":"c2","state":"damaged","reason":"its file is torn"}]}
             """);
     assertThat(json(new ClusterRoutes.ListedClusters(List.of(), List.of())))
@@ -193,7 +193,7 @@ class DocumentsTest {
             "host":"127.0.0.1","port":8080,"kafka_port":9092,"state":"running","directory":"c1/broker-1"},{"id":2,\
             "host":"127.0.0.1","port":8080,"state":"failed","directory":"c1/broker-2",\
             "reason":"disk\\n\\t</b>é"}],"kafka":"127.0.0.1:9092","created_at":"2025-10-09T08:53:20Z",\
-            "set_aside":[{"path":"/data/c1/broker-1.set-aside-1","since":"2025-10-09T08:53:20.120Z",\
+            "quarantined":[{"path":"/data/c1/broker-1.set-aside-1","since":"2025-10-09T08:53:20.120Z",\
             "size_bytes":17,"reason":"older-copy"}],"topics":[{"name":"liked","partitions":[{"partition":0,\
             "leader":2,"replicas":[1,2],"start_offset":3,"end_offset":1099511627776}]}]}
             """);
@@ -205,7 +205,7 @@ class DocumentsTest {
             "retention_policies":1.5,"retention_hours":1.5,"retention_ms":5400000,"brokers":[{"id":1,\
             "host":"127.0.0.1","port":8080,"kafka_port":9092,"state":"running","directory":"c1/broker-1"},{"id":2,\
             "host":"127.0.0.1","port":8080,"state":"failed","directory":"c1/broker-2",\
-            "reason":"disk\\n\\t</b>é"}],"kafka":"127.0.0.1:9092","created_at":"2025-10-09T08:53:20Z","set_aside":[],"topics":[]}
+            "reason":"disk\\n\\t</b>é"}],"kafka":"127.0.0.1:9092","created_at":"2025-10-09T08:53:20Z","quarantined":[],"topics":[]}
             """);
   }
 

@@ -301,7 +301,7 @@ class RecoveredMetadataTest {
     List<UUID> nodes = List.of(own.uuid(), UUID.randomUUID(), UUID.randomUUID());
     files.write(own.memberOf(UUID.randomUUID(), nodes, List.of()));
 
-    assertThat(refusal(recover(disk, data)).detail()).contains("--alone");
+    assertThat(refusal(recover(disk, data)).detail()).contains("--standalone");
   }
 
   private Consuming open() throws IOException {

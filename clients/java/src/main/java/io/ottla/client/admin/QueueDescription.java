@@ -13,7 +13,7 @@ import java.util.List;
  * @param leaseMs the time for which a worker has an event
  * @param maxDeliveries the number of failed deliveries after which an event is dead
  * @param fresh the events that no worker has had
- * @param inWork the events that workers have
+ * @param inFlight the events that workers have
  * @param waiting the events that are delayed, or will come again
  * @param dead the dead letters
  * @param json the server's own document
@@ -26,7 +26,7 @@ public record QueueDescription(
     long leaseMs,
     int maxDeliveries,
     long fresh,
-    long inWork,
+    long inFlight,
     long waiting,
     long dead,
     String json) {
@@ -39,7 +39,7 @@ public record QueueDescription(
         fields.number("lease_ms"),
         fields.integer("max_deliveries"),
         fields.number("new"),
-        fields.number("in_work"),
+        fields.number("in_flight"),
         fields.number("waiting"),
         fields.number("dead"),
         fields.json());

@@ -166,7 +166,7 @@ class QueueChaosIT {
               .until(
                   () -> insist(urls, "/queue/q", null),
                   now ->
-                      Stream.of("new", "in_work", "waiting")
+                      Stream.of("new", "in_flight", "waiting")
                           .allMatch(count -> now.get(count).asInt() == 0));
       isOver = true;
       for (Future<?> worker : workers) {

@@ -192,7 +192,7 @@ public final class NodeFaults {
       while (true) {
         JsonNode all = api.get("/node").expect(200);
         calm =
-            all.required("moves").isEmpty() && !all.findValuesAsString("whole").contains("false")
+            all.required("moves").isEmpty() && !all.findValuesAsString("in_sync").contains("false")
                 ? calm + 1
                 : 0;
         if (calm > 10) {

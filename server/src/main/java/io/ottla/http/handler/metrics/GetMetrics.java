@@ -171,7 +171,7 @@ public final class GetMetrics implements RequestHandler {
         && queue.counts() instanceof ServiceResult.Ok<QueueCounts>(QueueCounts n)) {
       String cluster = queue.cluster().name();
       String name = queue.queue().name();
-      Map.of("new", n.fresh(), "in_work", n.inWork(), "waiting", n.waiting(), "dead", n.dead())
+      Map.of("new", n.fresh(), "in_flight", n.inWork(), "waiting", n.waiting(), "dead", n.dead())
           .forEach((state, count) -> scrape.add(Metric.QUEUE_EVENTS, count, cluster, name, state));
       Map.of("accepted", n.accepted(), "failed", n.failed(), "expired", n.expired())
           .forEach((kind, count) -> scrape.add(Metric.QUEUE_OUTCOMES, count, cluster, name, kind));

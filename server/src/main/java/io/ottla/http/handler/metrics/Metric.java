@@ -33,7 +33,7 @@ enum Metric {
   QUEUE_EVENTS(
       GAUGE,
       "ottla_queue_events",
-      "Events of a queue or webhook that are new, in_work, waiting or dead.",
+      "Events of a queue or webhook that are new, in_flight, waiting or dead.",
       "cluster",
       "queue",
       "state"),
@@ -73,11 +73,14 @@ enum Metric {
       "cluster"),
   PROMISES_OWED(
       GAUGE,
-      "ottla_promises_owed_bytes",
+      "ottla_transaction_outbox_pending_bytes",
       "Parts of decided transactions that are not known to be in their partitions.",
       "cluster"),
   PROMISE_OLDEST(
-      GAUGE, "ottla_promise_oldest_seconds", "Age of the oldest part that is owed.", "cluster"),
+      GAUGE,
+      "ottla_transaction_outbox_oldest_seconds",
+      "Age of the oldest part that is owed.",
+      "cluster"),
   UNSTABLE_EVENTS(
       GAUGE,
       "ottla_unstable_events",
@@ -230,21 +233,21 @@ enum Metric {
 
   ROUND_REQUESTS(
       HISTOGRAM,
-      "ottla_round_requests",
+      "ottla_proposal_requests",
       "Requests that were replicated together in one round.",
       "cluster",
       "raft_group"),
   ROUND_BYTES(
-      HISTOGRAM, "ottla_round_size_bytes", "Size of a round's entry.", "cluster", "raft_group"),
+      HISTOGRAM, "ottla_proposal_size_bytes", "Size of a round's entry.", "cluster", "raft_group"),
   ROUND_LINGER(
       HISTOGRAM,
-      "ottla_round_linger_seconds",
+      "ottla_proposal_linger_seconds",
       "Time for which a round waited for more requests.",
       "cluster",
       "raft_group"),
   ROUND_TIME(
       HISTOGRAM,
-      "ottla_round_commit_seconds",
+      "ottla_proposal_commit_seconds",
       "Time from the submission of a round to its outcome.",
       "cluster",
       "raft_group"),
@@ -270,11 +273,11 @@ enum Metric {
       "Bytes that other nodes have asked for, mostly copies for replicas that are rebuilt."),
   PASSED_TIME(
       HISTOGRAM,
-      "ottla_passed_request_duration_seconds",
+      "ottla_forwarded_request_duration_seconds",
       "Time until the leading node begins to answer a request that this one has passed on."),
   PASSED_FAILURES(
       COUNTER,
-      "ottla_passed_request_failures_total",
+      "ottla_forwarded_request_failures_total",
       "Requests to pass on that no node has answered."),
 
   FSYNC_TIME(

@@ -86,7 +86,7 @@ public final class QueueRoutes {
 
   record CountsJson(
       @JsonProperty("new") long fresh,
-      long inWork,
+      long inFlight,
       long waiting,
       long dead,
       long accepted,

@@ -125,7 +125,7 @@ paths:
         - $ref: '#/components/parameters/View'
       responses:
         '200':
-          description: The cluster, with `set_aside` and, unless `view` is `summary`, with `topics`
+          description: The cluster, with `quarantined` and, unless `view` is `summary`, with `topics`
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Cluster'}
@@ -3219,7 +3219,7 @@ components:
       required: [clusters]
       properties:
         clusters: {type: array, items: {$ref: '#/components/schemas/Cluster'}}
-        not_served:
+        offline:
           description: Clusters that are on disk, but are not served; left out if there are none
           type: array
           items:
@@ -3272,7 +3272,7 @@ components:
             Where Kafka's clients connect first, such as `127.0.0.1:9092`; or why they cannot, such as `port 9092 is in use`; or `null`
           type: [string, 'null']
         created_at: {type: string, format: date-time}
-        set_aside:
+        quarantined:
           description: |
             Directories that were in a broker's place and are not its current directory. The server never deletes them by itself. Only in
             the description of a single cluster.
@@ -3339,12 +3339,12 @@ components:
                 type: array
                 items:
                   type: object
-                  required: [cluster, id, size_bytes, whole]
+                  required: [cluster, id, size_bytes, in_sync]
                   properties:
                     cluster: {type: string}
                     id: {type: integer}
                     size_bytes: {type: integer}
-                    whole: {description: Whether the broker runs and has everything, type: boolean}
+                    in_sync: {description: Whether the broker runs and has everything, type: boolean}
         moves:
           type: array
           items:
@@ -4173,7 +4173,7 @@ components:
 
     Queue:
       type: object
-      required: [name, cluster, topics, lease_ms, max_deliveries, ordered, paused, webhook, new, in_work, waiting, dead,
+      required: [name, cluster, topics, lease_ms, max_deliveries, ordered, paused, webhook, new, in_flight, waiting, dead,
         accepted, expired, oldest_at, failing, by_topic]
       properties:
         name: {type: string}
@@ -4185,7 +4185,7 @@ components:
         paused: {type: boolean}
         webhook: {type: boolean}
         new: {description: Events that no worker has had, type: integer, format: int64}
-        in_work: {description: Events whose lease lasts, type: integer, format: int64}
+        in_flight: {description: Events whose lease lasts, type: integer, format: int64}
         waiting: {description: Events that are delayed or will come again, type: integer, format: int64}
         dead: {description: Dead letters, type: integer, format: int64}
         accepted: {description: All events that were accepted, type: integer, format: int64}
@@ -4202,10 +4202,10 @@ components:
 
     QueueCounts:
       type: object
-      required: [new, in_work, waiting, dead, accepted, expired, oldest_at, failing]
+      required: [new, in_flight, waiting, dead, accepted, expired, oldest_at, failing]
       properties:
         new: {description: Events that no worker has had, type: integer, format: int64}
-        in_work: {description: Events whose lease lasts, type: integer, format: int64}
+        in_flight: {description: Events whose lease lasts, type: integer, format: int64}
         waiting: {description: Events that are delayed or will come again, type: integer, format: int64}
         dead: {description: Dead letters, type: integer, format: int64}
         accepted: {description: All events that were accepted, type: integer, format: int64}
@@ -4320,7 +4320,7 @@ components:
 
     Webhook:
       type: object
-      required: [name, cluster, topics, lease_ms, max_deliveries, ordered, paused, webhook, new, in_work, waiting, dead,
+      required: [name, cluster, topics, lease_ms, max_deliveries, ordered, paused, webhook, new, in_flight, waiting, dead,
         accepted, expired, oldest_at, failing, by_topic, url, secret, state, answers]
       properties:
         name: {type: string}
@@ -4332,7 +4332,7 @@ components:
         paused: {type: boolean}
         webhook: {type: boolean}
         new: {description: Events that no worker has had, type: integer, format: int64}
-        in_work: {description: Events whose lease lasts, type: integer, format: int64}
+        in_flight: {description: Events whose lease lasts, type: integer, format: int64}
         waiting: {description: Events that are delayed or will come again, type: integer, format: int64}
         dead: {description: Dead letters, type: integer, format: int64}
         accepted: {description: All events that were accepted, type: integer, format: int64}
