@@ -137,7 +137,7 @@ class ExampleAnswersIT {
 
   /** The port of an example may be taken on this machine. */
   private static ApiRequest withoutPort(ApiRequest example) {
-    return example.operation().id().equals("changeCluster")
+    return example.operation().id().equals("updateCluster")
         ? example.with(Place.BODY, "kafka_port", "null")
         : example;
   }

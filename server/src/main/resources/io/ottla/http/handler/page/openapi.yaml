@@ -2,52 +2,57 @@ openapi: 3.1.0
 info:
   title: Ottla
   version: '1'
-  summary: A replicated, partitioned log that is spoken to over plain HTTP.
+  summary: A replicated, partitioned log with a plain HTTP API.
   license: {name: Apache License 2.0, identifier: Apache-2.0}
   description: |
-    Programs publish events to the partitions of a topic, and read them by offset or as consumers. A first try:
+    Applications publish events to the partitions of a topic, and read them by offset or through consumer groups. To get started:
 
     1. `POST /topic` with `{"name":"liked"}` creates a topic.
     2. `POST /events` with `{"topic":"liked","key":"u42","value":{"post":99}}` publishes an event.
     3. `GET /events?topic=liked&partition=2` reads it.
 
-    **Fields of a request** may be in the query or in a JSON body, but each in one place only. This document shows the usual place. An
-    unknown field, a field given twice and a value of the wrong type are refused. A field that is `null` counts as left out. Whole numbers
-    have at most 18 digits.
+    **Request fields** may be sent in the query string or in a JSON body, but not in both. This document shows the typical location. Unknown
+    fields, duplicate fields and values of the wrong type are rejected. A `null` field is treated as omitted. Integers have at most 18
+    digits.
 
-    **Bodies** are UTF-8. `Content-Encoding` may be `gzip`, `deflate` or `zstd`. A body without a `Content-Type` is read as JSON. Answers
-    may get more fields later: ignore those that you do not know. Large answers are compressed if `Accept-Encoding` names `gzip`.
+    **Bodies** are UTF-8. `Content-Encoding` may be `gzip`, `deflate` or `zstd`. A body without a `Content-Type` is parsed as JSON. Later
+    versions may add response fields, so clients should ignore unknown ones. Large responses are compressed if `Accept-Encoding` includes
+    `gzip`.
 
-    **`HEAD`** works wherever `GET` only reads, which is everywhere except at `/events`. `OPTIONS` says which methods a path has.
+    **`HEAD`** is supported wherever `GET` has no side effects, which is everywhere except `/events`. `OPTIONS` lists the methods allowed
+    for a path.
 
-    **Limits:** the request line may have 16 KiB, all headers 32 KiB, and a body that publishes nothing 1 MiB. JSON may be nested 500 levels
-    deep. An `X-Request-Id` of up to 128 visible ASCII characters comes back in the answer.
+    **Limits:** 16 KiB for the request line, 32 KiB for all headers, and 1 MiB for the body of a request that does not publish. JSON may be
+    nested 500 levels deep. An `X-Request-Id` of up to 128 visible ASCII characters is echoed in the response.
 servers:
   - url: .
-    description: The server that this document comes from, by default http://127.0.0.1:8080
+    description: The server that serves this document, by default http://127.0.0.1:8080
 security:
   - {}
   - bearer: []
   - basic: []
 tags:
   - name: Clusters
-    description: A cluster has brokers and topics. A server can have several clusters.
+    description: A cluster consists of brokers and topics. A server can host several clusters.
   - name: Topics
-    description: A topic has partitions. Each keeps its events in the order of their offsets.
+    description: A topic is divided into partitions. Each partition stores its events in offset order.
   - name: Publishing
   - name: Reading
   - name: Consumers
-    description: Consumers of a group share the partitions of their topics.
+    description: The partitions of a group's topics are distributed among its consumers.
   - name: Offsets
-    description: A group continues after a restart or a change of owner at its committed offsets.
+    description: After a restart or a rebalance, a consumer group resumes from its committed offsets.
   - name: Groups
   - name: Transactions
   - name: Queues
-    description: A queue gives each event of its topics to one of many workers, until one accepts it. Kafka's clients know it as a share group.
+    description: |
+      A queue delivers each event of its topics to one of many workers, and redelivers it until a worker accepts it. Kafka clients access it
+      as a share group.
   - name: Webhooks
-    description: A webhook is a queue whose worker is the server. Its dead letters have the routes of queues.
+    description: |
+      A webhook is a queue whose events the server posts to an HTTP endpoint. Its dead letters are managed through the queue routes.
   - name: Tokens
-    description: A server that was started with a file of tokens wants one with every request. Only administrators manage them.
+    description: A server started with a token file requires a token with every request. Only administrators can manage tokens.
   - name: Operating
 
 paths:
@@ -56,7 +61,7 @@ paths:
       operationId: createCluster
       tags: [Clusters]
       summary: Create a cluster and its brokers
-      description: The answer comes when the first topic can be created.
+      description: Responds once the cluster is ready for topics to be created.
       requestBody:
         required: true
         content:
@@ -65,38 +70,39 @@ paths:
             example: {name: c1}
       responses:
         '201':
-          description: The cluster is created
+          description: The cluster was created
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Cluster'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '409':
           description: |
-            `cluster_exists`; `log_directory_in_use`: another cluster uses this directory, or one above or below it; or `port_in_use`:
-            another cluster or program has one of these ports
+            - `cluster_exists`: the name is taken.
+            - `log_directory_in_use`: another cluster uses this directory, a parent or a subdirectory.
+            - `port_in_use`: another cluster or process uses one of the ports.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [cluster_exists, log_directory_in_use, port_in_use]
         '422':
-          description: '`not_enough_nodes`: on several nodes, brokers come in cells of three'
+          description: '`not_enough_nodes`: a multi-node deployment creates brokers in cells (sets of three that replicate each other)'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [not_enough_nodes]
         '429':
-          description: '`too_many_clusters`: there is no memory for more'
+          description: '`too_many_clusters`: not enough memory for another cluster'
           headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [too_many_clusters]
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '507': {$ref: '#/components/responses/DiskFull'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
     get:
       operationId: listClusters
       tags: [Clusters]
@@ -107,12 +113,12 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Clusters'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /cluster/{name}:
     parameters:
@@ -120,29 +126,29 @@ paths:
     get:
       operationId: getCluster
       tags: [Clusters]
-      summary: See a cluster with its topics
+      summary: Describe a cluster and its topics
       parameters:
         - $ref: '#/components/parameters/View'
       responses:
         '200':
-          description: The cluster, with `quarantined` and, unless `view` is `summary`, with `topics`
+          description: The cluster, including `quarantined`. `topics` is omitted with `view=summary`.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Cluster'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/ClusterNotFound'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
     patch:
-      operationId: changeCluster
+      operationId: updateCluster
       tags: [Clusters]
-      summary: Add brokers, or change the ports for Kafka's clients
+      summary: Add brokers, or change the Kafka ports
       description: |
-        A request makes one of the two changes. The answer comes when the new brokers work, or the new ports are open. Connections to former
-        ports are closed. After a `503`, send the request again.
+        A request can make only one of the two changes. Responds once the new brokers are running, or the new ports are open. Connections to
+        the previous ports are closed. After a `503`, retry the request.
       requestBody:
         required: true
         content:
@@ -151,43 +157,45 @@ paths:
             example: {kafka_port: 9192}
       responses:
         '200':
-          description: The cluster as it is now
+          description: The updated cluster
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Cluster'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/ClusterNotFound'}
         '409':
-          description: '`port_in_use`: another cluster or program has one of these ports'
+          description: '`port_in_use`: another cluster or process uses one of the ports'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [port_in_use]
         '422':
-          description: '`not_enough_nodes`: the nodes are too few, lack memory, need an upgrade, or have brokers that are away or moving'
+          description: |
+            `not_enough_nodes`: there are too few nodes, or they lack memory, need an upgrade, or host brokers that are unavailable or being
+            reassigned
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [not_enough_nodes]
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
     delete:
       operationId: deleteCluster
       tags: [Clusters]
       summary: Delete a cluster with its topics and directories
-      description: If the deletion fails half-way, send the request again.
+      description: If the deletion fails partway, retry the request.
       responses:
-        '204': {description: The cluster is deleted}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '204': {description: The cluster was deleted}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/ClusterNotFound'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /cluster/{name}/check:
     parameters:
@@ -196,7 +204,7 @@ paths:
       operationId: checkCluster
       tags: [Operating]
       summary: Compare the replicas of all partitions
-      description: The check only reads. If `complete` is `false` and there is a `cursor`, send the `cursor` to continue.
+      description: The check is read-only. If the response has `complete` set to `false` and a `cursor`, send that `cursor` to continue.
       parameters:
         - name: topic
           in: query
@@ -204,11 +212,11 @@ paths:
           schema: {type: string}
         - name: timeout_ms
           in: query
-          description: After this time, the check begins no further segment. It always compares one segment.
+          description: Time limit in milliseconds, after which no further segment is started. At least one segment is always compared.
           schema: {type: integer, minimum: 1, maximum: 50000, default: 10000}
         - name: cursor
           in: query
-          description: The `cursor` of an earlier answer
+          description: The `cursor` of the previous response
           schema: {type: string}
       responses:
         '200':
@@ -216,13 +224,13 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/ClusterCheck'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/TopicNotFound'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /cluster/{name}/backup:
     parameters:
@@ -230,25 +238,25 @@ paths:
     get:
       operationId: backUpCluster
       tags: [Operating]
-      summary: Back up a cluster that goes on working
+      summary: Take an online backup of a cluster
       description: |
-        The answer is a tar file with everything that was acknowledged before the request. If the server has to give up, the last file in it
-        is `failure.txt`.
+        Returns a tar archive of everything that was acknowledged before the request. If the backup fails after the response has started,
+        the last file in the archive is `failure.txt`.
       parameters:
         - name: topics
           in: query
-          description: Names of topics with commas between them; without it, all topics
+          description: 'Comma-separated topic names. Default: all topics.'
           schema: {type: string}
         - name: max_bytes_per_second
           in: query
-          description: How much the server reads in a second
+          description: Maximum read rate, in bytes per second
           schema: {type: integer, format: int64, minimum: 1024, default: 67108864}
       responses:
         '200':
           description: The backup
           content:
             application/x-tar: {schema: {type: string, format: binary}}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404':
@@ -258,30 +266,30 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [cluster_not_found, topic_not_found]
         '429':
-          description: '`backup_running`: there is one backup and one restore at a time'
+          description: '`backup_running`: only one backup and one restore can run at a time'
           headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [backup_running]
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /restore:
     post:
       operationId: restoreTopics
       tags: [Operating]
       summary: Create topics from a backup
-      description: After any answer but `201` and `503`, none of the topics exists.
+      description: After any status other than `201` or `503`, none of the topics has been created.
       parameters:
         - name: cluster
           in: query
-          description: The cluster that gets the topics; without it, the cluster in the backup. It is created if it does not exist
+          description: 'The destination cluster, which is created if it does not exist. Default: the cluster named in the backup.'
           schema: {type: string}
         - name: topics
           in: query
-          description: Names of topics in the backup with commas between them; without it, all topics
+          description: 'Comma-separated names of the topics to restore. Default: all topics in the backup.'
           schema: {type: string}
         - name: as
           in: query
@@ -289,7 +297,7 @@ paths:
           schema: {type: string}
         - name: commits
           in: query
-          description: Whether the committed offsets of consumer groups are restored; without it, they are unless `as` is given
+          description: 'Whether to restore the committed offsets of consumer groups. Default: `true`, unless `as` is set.'
           schema: {type: boolean}
       requestBody:
         required: true
@@ -311,8 +319,8 @@ paths:
                   topics: {type: array, items: {type: string}}
                   groups: {type: integer, description: The number of consumer groups whose committed offsets were restored}
                   left_out: {type: array, items: {type: string}, description: The topics that were deleted during the backup}
-                  missing_queues: {type: array, items: {type: string}, description: Queues of the topics; a backup does not hold them}
-        '400': {$ref: '#/components/responses/Invalid'}
+                  missing_queues: {type: array, items: {type: string}, description: 'Queues that consumed these topics. Backups do not include queues, so they were not restored.'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '409':
@@ -322,22 +330,22 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [topic_exists]
         '422':
-          description: '`damaged_backup`: `detail` says where'
+          description: '`damaged_backup`: the archive is corrupt or incomplete; `detail` gives the location'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [damaged_backup]
         '429':
-          description: '`backup_running`: there is one backup and one restore at a time'
+          description: '`backup_running`: only one backup and one restore can run at a time'
           headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [backup_running, too_many_partitions]
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '507': {$ref: '#/components/responses/DiskFull'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /cluster/{name}/brokers/{id}/stop:
     parameters:
@@ -347,7 +355,7 @@ paths:
       operationId: stopBroker
       tags: [Operating]
       summary: Stop a broker
-      description: The request may be repeated. The broker runs again after a restart of the server.
+      description: Idempotent. A stopped broker starts again when the server restarts.
       requestBody:
         content:
           application/json:
@@ -356,7 +364,7 @@ paths:
               additionalProperties: false
               properties:
                 mode:
-                  description: '`clean` hands the leaderships over first. `crash` stops the broker as if its machine were lost.'
+                  description: '`clean` transfers leadership to other brokers first. `crash` simulates a machine failure.'
                   type: string
                   enum: [clean, crash]
                   default: clean
@@ -368,14 +376,14 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/BrokerChange'}
               example: {id: 3, state: stopped}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/BrokerNotFound'}
         '409': {$ref: '#/components/responses/BrokerFailed'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /cluster/{name}/brokers/{id}/start:
     parameters:
@@ -384,23 +392,23 @@ paths:
     post:
       operationId: startBroker
       tags: [Operating]
-      summary: Start a broker that was stopped
-      description: The request may be repeated.
+      summary: Start a stopped broker
+      description: Idempotent.
       responses:
         '200':
-          description: The broker runs
+          description: The broker is running
           content:
             application/json:
               schema: {$ref: '#/components/schemas/BrokerChange'}
               example: {id: 3, state: running}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/BrokerNotFound'}
         '409': {$ref: '#/components/responses/BrokerFailed'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /topic:
     post:
@@ -408,9 +416,9 @@ paths:
       tags: [Topics]
       summary: Create a topic
       description: |
-        The answer comes when every partition can be written. No other request creates topics. After a `503` the topic may exist already,
-        or appear later. Send the same fields again: the answer is `201` once the topic can be written. If there is no cluster, the
-        cluster `main` is created with the topic.
+        Responds once every partition is writable. Topics are never created implicitly. After a `503`, the topic may already exist or may
+        appear later; a retry with the same fields returns `201` once the topic is writable. If no cluster exists, the cluster `main` is
+        created first.
       requestBody:
         required: true
         content:
@@ -419,11 +427,11 @@ paths:
             example: {name: liked}
       responses:
         '201':
-          description: The topic is created
+          description: The topic was created
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Topic'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/ClusterNotFound'}
@@ -434,20 +442,20 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [topic_exists]
         '422':
-          description: '`compression_unavailable`: the server cannot load the library for this compression'
+          description: '`compression_unavailable`: the server cannot load the library for this codec'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [compression_unavailable]
         '429': {$ref: '#/components/responses/TooManyPartitions'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '507': {$ref: '#/components/responses/DiskFull'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
     get:
       operationId: listTopics
       tags: [Topics]
-      summary: List the topics of one cluster or of all
+      summary: List topics
       parameters:
         - name: cluster
           in: query
@@ -456,7 +464,7 @@ paths:
         - $ref: '#/components/parameters/View'
       responses:
         '200':
-          description: The topics, internal ones too
+          description: The topics, including internal topics
           content:
             application/json:
               schema:
@@ -469,13 +477,13 @@ paths:
                       anyOf:
                         - $ref: '#/components/schemas/Topic'
                         - $ref: '#/components/schemas/TopicSummary'
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/ClusterNotFound'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /topic/{name}:
     parameters:
@@ -488,7 +496,7 @@ paths:
     get:
       operationId: getTopic
       tags: [Topics]
-      summary: See a topic with its partitions and replicas
+      summary: Describe a topic, its partitions and their replicas
       parameters:
         - $ref: '#/components/parameters/Cluster'
       responses:
@@ -497,20 +505,21 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Topic'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/TopicNotFound'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
     patch:
-      operationId: changeTopic
+      operationId: updateTopic
       tags: [Topics]
       summary: Change the settings of a topic
       description: |
-        New partitions change the partition that a key belongs to. A topic that becomes compacted keeps its events without a key, and
-        refuses new ones. If a compacted topic gets `delete`, retention removes old events at once, even the last one of a key.
+        Adding partitions changes the mapping of keys to partitions. Enabling compaction retains existing events without a key, but new ones
+        are rejected. Adding the `delete` policy to a compacted topic immediately removes events past retention, even the latest event of a
+        key.
       requestBody:
         required: true
         content:
@@ -519,41 +528,43 @@ paths:
             example: {retention_hours: 24}
       responses:
         '200':
-          description: The topic as it is now
+          description: The updated topic
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Topic'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/TopicNotFound'}
         '422':
-          description: '`partitions_cannot_shrink`, or `compression_unavailable`: the server cannot load the library for this compression'
+          description: '`partitions_cannot_shrink`, or `compression_unavailable`: the server cannot load the library for this codec'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [compression_unavailable, partitions_cannot_shrink]
         '429': {$ref: '#/components/responses/TooManyPartitions'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '507': {$ref: '#/components/responses/DiskFull'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
     delete:
       operationId: deleteTopic
       tags: [Topics]
       summary: Delete a topic and its events
-      description: A topic that is created again under that name is another topic. Cursors and commits of the old topic do not count for it.
+      description: |
+        A topic that is later created with the same name is a different topic. Cursors and committed offsets of the old topic do not apply
+        to it.
       parameters:
         - $ref: '#/components/parameters/Cluster'
       responses:
-        '204': {description: The topic is deleted}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '204': {description: The topic was deleted}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/TopicNotFound'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /topic/{name}/events:
     parameters:
@@ -568,15 +579,15 @@ paths:
       tags: [Topics]
       summary: Delete the oldest events of a topic
       description: |
-        Without `before`, all present events are deleted: those of the partition, or those of the whole topic. The offsets of later events
-        go on from the old ones. After an error, some partitions may have fewer events already.
+        Without `before`, deletes all current events of the partition, or of the entire topic. Offsets are not reused. The operation is not
+        atomic: after an error, some partitions may already have been truncated.
       parameters:
         - $ref: '#/components/parameters/Cluster'
-        - {name: partition, in: query, description: By default all, schema: {type: integer, format: int32, minimum: 0}, example: 0}
-        - {name: before, in: query, description: The first offset of the partition that stays, schema: {type: integer, format: int64, minimum: 0}, example: 17}
+        - {name: partition, in: query, description: 'Default: all partitions', schema: {type: integer, format: int32, minimum: 0}, example: 0}
+        - {name: before, in: query, description: Deletes the events of the partition below this offset, schema: {type: integer, format: int64, minimum: 0}, example: 17}
       responses:
         '200':
-          description: The offsets that the partitions now have
+          description: The resulting offset range of each partition
           content:
             application/json:
               schema:
@@ -593,28 +604,29 @@ paths:
                       required: [partition, start_offset, end_offset]
                       properties:
                         partition: {type: integer}
-                        start_offset: {description: The first offset, type: integer, format: int64}
-                        end_offset: {description: The offset that the next event gets, type: integer, format: int64}
+                        start_offset: {description: The log start offset, type: integer, format: int64}
+                        end_offset: {description: The offset of the next event to be appended, type: integer, format: int64}
               example: {topic: liked, partitions: [{partition: 0, start_offset: 17, end_offset: 42}]}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/TopicNotFound'}
         '422':
-          description: '`partition_out_of_range`, `offset_beyond_end`, or `topic_compacted`: such a topic keeps the last event of each key'
+          description: |
+            `partition_out_of_range`, `offset_beyond_end`, or `topic_compacted`: a compacted topic must retain the latest event of each key
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [offset_beyond_end, partition_out_of_range, topic_compacted]
         '429':
-          description: '`backup_running`: a backup still reads the partition'
+          description: '`backup_running`: a backup is reading the partition'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [backup_running]
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /topic/{name}/volume:
     parameters:
@@ -627,9 +639,8 @@ paths:
     get:
       operationId: getVolume
       tags: [Topics]
-      summary: Count the events of a topic by their time
-      description: |
-        The server looks into its time indexes and reads no events. So the counts are quick and not quite exact.
+      summary: Get a histogram of a topic's events over time
+      description: The counts are approximate, because they are computed from the time indexes without reading events.
       parameters:
         - $ref: '#/components/parameters/Cluster'
         - name: partition
@@ -638,19 +649,19 @@ paths:
           schema: {type: integer, minimum: 0, maximum: 1000000}
         - name: since
           in: query
-          description: The beginning; by default, `earliest`, the time of the first event
+          description: 'Start of the range, inclusive. Default: `earliest`, the timestamp of the first event.'
           schema: {$ref: '#/components/schemas/StartFrom'}
         - name: until
           in: query
-          description: The end, which does not count itself; by default, `latest`, which is now
+          description: 'End of the range, exclusive. Default: `latest`, the current time.'
           schema: {$ref: '#/components/schemas/StartFrom'}
         - name: buckets
           in: query
-          description: The largest number of counts
+          description: Maximum number of buckets
           schema: {type: integer, minimum: 1, maximum: 1000, default: 60}
       responses:
         '200':
-          description: The counts
+          description: The histogram
           content:
             application/json:
               schema:
@@ -659,35 +670,39 @@ paths:
                 required: [topic, since, until, bucket_ms, counts]
                 properties:
                   topic: {type: string}
-                  since: {description: The beginning of the first count, type: integer, format: int64}
-                  until: {description: 'The end of the last count, whose time may be shorter than that of the others', type: integer, format: int64}
-                  bucket_ms: {description: The milliseconds of each count, type: integer, format: int64}
-                  counts: {description: 'The numbers of events, the oldest first', type: array, items: {type: integer, format: int64}}
+                  since: {description: 'Start of the first bucket, in milliseconds since the Unix epoch', type: integer, format: int64}
+                  until:
+                    description: 'End of the last bucket, in milliseconds since the Unix epoch. The last bucket may be shorter than the others.'
+                    type: integer
+                    format: int64
+                  bucket_ms: {description: Bucket width in milliseconds, type: integer, format: int64}
+                  counts: {description: 'Events per bucket, oldest first', type: array, items: {type: integer, format: int64}}
               example: {topic: liked, since: 1797613193783, until: 1797613195283, bucket_ms: 500, counts: [2, 0, 3]}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/TopicNotFound'}
         '422':
-          description: '`partition_out_of_range`: the topic has fewer partitions'
+          description: '`partition_out_of_range`: the topic has no such partition'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [partition_out_of_range]
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /producer:
     post:
       operationId: registerProducer
       tags: [Publishing]
-      summary: Register a producer, so that publishing is safe to repeat
+      summary: Register an idempotent producer
       description: |
-        Each request registers another producer. Keep its id and your next `sequence` if your program needs them after a restart.
+        Each request registers a new producer. To retry safely across restarts of your application, persist the producer id and the next
+        `sequence`.
 
-        Sequences must grow. A partition remembers the last 1024 of each producer; while memory is short, at least 16. An upload of lines that
-        is sent again under its sequence continues where it stopped.
+        Sequences must increase. Each partition retains the last 1024 sequences of each producer, or at least 16 under memory pressure. An
+        NDJSON upload that is retried with the same sequence resumes where it stopped.
       requestBody:
         required: true
         content:
@@ -697,12 +712,12 @@ paths:
               additionalProperties: false
               required: [name]
               properties:
-                name: {description: A label for people, $ref: '#/components/schemas/Label'}
-                cluster: {description: The only cluster by default, type: string}
+                name: {description: A human-readable label, $ref: '#/components/schemas/Label'}
+                cluster: {description: Optional if there is only one cluster, type: string}
             example: {name: web-1}
       responses:
         '201':
-          description: The producer is registered
+          description: The producer was registered
           content:
             application/json:
               schema:
@@ -712,18 +727,18 @@ paths:
                   producer_id: {type: integer, format: int64}
                   name: {type: string}
               example: {producer_id: 1, name: web-1}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/ClusterNotFound'}
         '429': {$ref: '#/components/responses/TooManyProducers'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
     get:
       operationId: listProducers
       tags: [Publishing]
-      summary: List the producers that were registered last
+      summary: List the most recently registered producers
       parameters:
         - name: cluster
           in: query
@@ -731,7 +746,7 @@ paths:
           schema: {type: string}
         - name: name
           in: query
-          description: Only the producers of this name
+          description: Only the producers with this name
           schema: {type: string}
         - name: max_producers
           in: query
@@ -755,13 +770,13 @@ paths:
                         name: {type: string}
                         cluster: {type: string}
                         created_at: {type: string, format: date-time}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/ClusterNotFound'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /events:
     post:
@@ -769,95 +784,97 @@ paths:
       tags: [Publishing]
       summary: Publish events
       description: |
-        `201` means that a majority of the replicas has the events on disk, fsynced. The `Content-Type` says what the body is:
+        `201` means that a majority of the replicas has fsynced the events. `Content-Type` selects the body format:
 
-        - `application/json`: one event beside `topic`, or a list of `events`. It may also be an array of events, with `topic` in the
-          query. Its events are committed piece by piece, and the answer is `PublishedPartitions`. `text/plain`, which a plain `fetch`
-          sends, counts as JSON.
-        - `application/x-ndjson`: one event per line, of any number. They are committed while they arrive. `topic` is in the query.
-        - `application/octet-stream`: the value of one event. `topic`, `key`, `partition` and `timestamp` are in the query. Request
-          headers `Ottla-Header-<Name>` become headers of the event.
+        - `application/json`: an object with `topic` and either the fields of one event or a list of `events`. The body may also be an array
+          of events, with `topic` in the query. An array is committed in chunks, and the response is `PublishedPartitions`. `text/plain`,
+          the default of `fetch`, is treated as JSON.
+        - `application/x-ndjson`: any number of events, one per line. They are committed as they arrive. `topic` is in the query.
+        - `application/octet-stream`: the value of one event. `topic`, `key`, `partition` and `timestamp` are in the query. Request headers
+          `Ottla-Header-<Name>` become event headers.
 
-        Every refusal has `appended`. It is `false` if nothing was or will be appended, and `"unknown"` if events may have been appended.
-        To retry safely, give each event an `id`, or the request an `Idempotency-Key`. A partition remembers ids for 24 hours, as far as its
-        memory reaches, and answers a repetition as the first time. A program that numbers its requests may use `producer_id` and `sequence`
-        instead.
+        Every error response includes `appended`: `false` if nothing was or will be appended, and `"unknown"` if events may have been
+        appended. To retry safely, give each event an `id`, or the request an `Idempotency-Key`. Each partition deduplicates ids for 24
+        hours, unless the id cache is full, and returns the original result for a duplicate. Alternatively, an idempotent producer can send
+        `producer_id` and `sequence`.
       parameters:
         - name: topic
           in: query
-          description: The topic; required here unless the body has it
+          description: The topic. Required unless it is in the body.
           schema: {$ref: '#/components/schemas/TopicName'}
         - $ref: '#/components/parameters/Cluster'
         - name: timeout_ms
           in: query
-          description: The longest time to wait for the commit; with lines, for the commit of each piece
+          description: Maximum time to wait for the commit, in milliseconds. For NDJSON, it applies to each chunk.
           schema: {type: integer, minimum: 1, maximum: 60000, default: 10000}
         - name: producer_id
           in: query
-          description: The id of a registered producer. It needs a `sequence`.
+          description: The id of a registered producer. Requires `sequence`.
           schema: {type: integer, format: int64, minimum: 1}
         - name: sequence
           in: query
-          description: The number of this request, which grows with each request of the producer. A repeated request has the same number.
+          description: The sequence number of this request. It must increase with each request of the producer; a retry reuses it.
           schema: {type: integer, format: int64, minimum: 0}
         - name: Idempotency-Key
           in: header
           description: |
-            The `id` of a single event, in ASCII, with or without quotes. Among several events, each one without an `id` gets this key, `#`
-            and its number from 0. The key then has at most 64 bytes.
+            The `id` of a single event, in ASCII, optionally quoted. In a batch, each event without an `id` is assigned this key followed by
+            `#` and its zero-based index; the key is then limited to 64 bytes.
           schema: {type: string}
         - name: Producer-Id
           in: header
-          description: Another place for `producer_id`
+          description: Alternative to `producer_id`
           schema: {type: integer, format: int64, minimum: 1}
         - name: Producer-Sequence
           in: header
-          description: Another place for `sequence`
+          description: Alternative to `sequence`
           schema: {type: integer, format: int64, minimum: 0}
         - name: trace
           in: query
-          description: Whether `traceparent` and `X-Request-Id` of the request become headers of its events
+          description: Whether to copy the request headers `traceparent` and `X-Request-Id` to the events
           schema: {type: boolean, default: false}
         - name: results
           in: query
-          description: 'For a list of `events`: whether the answer is by event or by partition; by default `events`'
+          description: 'For a list of `events`: whether results are reported per event or per partition. Default: `events`.'
           schema: {type: string, enum: [events, partitions]}
         - name: lines
           in: query
-          description: 'For lines: whether each is an event (the default), the value of an event, or an event as a read returned it'
+          description: |
+            For NDJSON: whether each line is an `event`, only its `value`, or an event as returned by a read (`dump`). Default: `event`.
           schema: {type: string, enum: [event, value, dump]}
         - name: items
           in: query
-          description: 'For a JSON array: the same for its elements'
+          description: 'For a JSON array: the format of its elements, as for `lines`'
           schema: {type: string, enum: [event, value, dump]}
         - name: key
           in: query
           description: |
-            For bytes: the key. With `lines=value` or `items=value`: a JSON pointer to the key within each value, such as `/user/id`.
+            For a binary body: the key. With `lines=value` or `items=value`: a JSON pointer to the key within each value, such as
+            `/user/id`.
           schema: {type: string}
         - name: key_base64
           in: query
-          description: 'For bytes: a key that is not text'
+          description: 'For a binary body: a binary key, Base64-encoded'
           schema: {type: string, contentEncoding: base64}
         - name: key_missing
           in: query
           description: |
-            With a pointer as `key`: `null` accepts values without a string or a number there, as events without a key. By default, such
-            values are an `error`.
+            What to do if the `key` pointer does not resolve to a string or number: `null` publishes the event without a key, and `error`
+            rejects it. Default: `error`.
           schema: {type: string, enum: [error, 'null']}
         - name: partition
           in: query
           description: |
-            For bytes, values and dumps: the partition of all events. For dumps, `same` is the partition that each event came from. By
-            default, the key decides.
+            For binary bodies, values and dumps: the partition for all events. For dumps, `same` preserves the original partition of each
+            event. Default: chosen by key.
           schema: {type: string, pattern: '^([0-9]{1,7}|same)$'}
         - name: delay_ms
           in: query
-          description: 'For bytes: the time for which queues hold the event back'
+          description: 'For a binary body: the delay before queues deliver the event, in milliseconds'
           schema: {type: integer, format: int64, minimum: 0, maximum: 2592000000}
         - name: timestamp
           in: query
-          description: 'For bytes: the time of the event in milliseconds since 1970, by default the time of the request'
+          description: 'For a binary body: the event timestamp in milliseconds since the Unix epoch. Default: the time of the request.'
           schema: {type: integer, format: int64, minimum: 0}
       requestBody:
         required: true
@@ -885,11 +902,11 @@ paths:
       responses:
         '201':
           description: |
-            All events are committed. One event is answered with `PublishedEvent`, and a list of `events` with `PublishedEvents`. Lines,
-            arrays and `results=partitions` are answered with `PublishedPartitions`.
+            All events are committed. The response is `PublishedEvent` for one event, `PublishedEvents` for a list of `events`, and
+            `PublishedPartitions` for NDJSON, arrays and `results=partitions`.
           content:
             application/json:
-              schema: {$ref: '#/components/schemas/Published'}
+              schema: {$ref: '#/components/schemas/PublishResponse'}
               examples:
                 event:
                   summary: One event
@@ -898,7 +915,7 @@ paths:
                   summary: A list of events
                   value: {topic: liked, committed: true, events: [{partition: 1, offset: 0}, {partition: 0, offset: 0}]}
                 partitions:
-                  summary: Lines, an array, or `results=partitions`
+                  summary: NDJSON, an array, or `results=partitions`
                   value:
                     topic: liked
                     committed: true
@@ -906,14 +923,14 @@ paths:
                     partitions: {'0': {first: 1, last: 1, count: 1}, '1': {first: 1, last: 1, count: 1}}
         '207':
           description: |
-            A list of `events` in which some partitions have their events and others do not. `committed` is `false`, and each event or
-            partition that failed has an `error`.
+            Partial success: a list of `events` was committed to only some of its partitions. `committed` is `false`, and each failed event
+            or partition has an `error`.
           content:
             application/json:
-              schema: {$ref: '#/components/schemas/Published'}
+              schema: {$ref: '#/components/schemas/PublishResponse'}
         '400':
           description: |
-            The request is not valid. `field`, `index` and `line` say what is wrong. With lines, `count` and `partitions` say what is
+            The request is invalid. `field`, `index` and `line` locate the error. For NDJSON, `count` and `partitions` report what was
             committed before that line.
           content:
             application/problem+json:
@@ -936,22 +953,22 @@ paths:
         '404': {$ref: '#/components/responses/TopicNotFound'}
         '409':
           description: |
-            The `sequence` or the producer does not fit:
+            The producer or its `sequence` was rejected:
 
             - `unknown_producer`: register it with `POST /producer`.
-            - `producer_expired`: the producer was silent for 7 days, so register again.
-            - `sequence_reused`: other events were sent under this sequence.
-            - `sequence_too_old`: the server no longer knows whether this request was appended.
+            - `producer_expired`: the producer was inactive for 7 days. Register a new one.
+            - `sequence_reused`: this sequence was already used for different events.
+            - `sequence_too_old`: the sequence is outside the deduplication window, so the outcome of the original request is unknown.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [producer_expired, sequence_reused, sequence_too_old, unknown_producer]
         '413':
           description: |
-            - `record_too_large`: an event is larger than the topic allows, or a line is longer than 8 MiB.
-            - `batch_too_large`: the events of one partition do not fit into 3.5 MiB after compression, or there are more than 100000
-              events (20000 with ids).
-            - `body_too_large`: JSON or bytes have more than 16 MiB after decoding.
+            - `record_too_large`: an event exceeds the topic's `max_record_bytes`, or a line exceeds 8 MiB.
+            - `batch_too_large`: the events for one partition exceed 3.5 MiB after compression, or there are more than 100000 events (20000
+              with ids).
+            - `body_too_large`: a JSON or binary body exceeds 16 MiB after decoding.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
@@ -959,8 +976,9 @@ paths:
         '422':
           description: |
             - `partition_out_of_range`: the topic has no such partition.
-            - `key_required`: events of a compacted topic need a key.
-            - `id_reused`: this `id` belongs to an event with another key or value. The other events of its partition are refused, too.
+            - `key_required`: a compacted topic requires a key.
+            - `id_reused`: this `id` was used for an event with a different key or value. The other events for the same partition are also
+              rejected.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
@@ -975,10 +993,10 @@ paths:
                 field: partition
                 appended: false
         '429': {$ref: '#/components/responses/TooManyProducers'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '507': {$ref: '#/components/responses/DiskFull'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
     get:
       operationId: read
       tags: [Reading]
@@ -986,38 +1004,40 @@ paths:
       description: |
         There are two ways to read:
 
-        - **With `partition`**, the answer has the events of that partition from an offset on. The server remembers nothing. Continue with
+        - **With `partition`**, the request is stateless and returns the events of that partition, starting at an offset. Continue with
           `offset=<next_offset>`.
-        - **Without `partition`**, a consumer reads all partitions of the topic, or shares them with the other members of its `group`. The
-          first answer has a new `consumer_id`. Pass this id and the `cursor` of the last answer to continue exactly after that answer.
+        - **Without `partition`**, a consumer reads all partitions of the topic, or those assigned to it within its `group`. The first
+          response contains a new `consumer_id`. Send this id and the `cursor` of the previous response to continue exactly where that
+          response ended.
 
-        `Accept` chooses the form of the answer. With `text/event-stream`, or with lines and `follow=true`, the answer does not end. The
-        parameters may also stand in a JSON body, which may have the list `paused` of partitions that this poll leaves out.
+        `Accept` selects the response format. With `text/event-stream`, or with NDJSON and `follow=true`, the response is an unbounded
+        stream. The parameters may also be sent in a JSON body, where `paused` can list partitions to exclude from this poll.
 
-        A stream's automatic commit covers what the client has read from its connection. Unless the client runs on the server's Linux machine,
-        an event counts as read once 8 MiB more were sent. A closed stream's member keeps its partitions for 5 s, so that it can reconnect.
+        On a stream, auto-commit covers the events that the client has read from its connection. Unless the client and server run on the
+        same Linux machine, an event is considered read once another 8 MiB has been sent. When a stream closes, its consumer keeps its
+        partitions for 5 s so that it can reconnect.
       parameters:
         - name: topic
           in: query
-          description: The topic; required without a `consumer_id`
+          description: The topic. Required unless `consumer_id` is set.
           schema: {type: string}
           example: liked
         - $ref: '#/components/parameters/Cluster'
         - name: max_events
           in: query
-          description: The most events in an answer, or in one piece of a stream
+          description: Maximum number of events per response, or per chunk of a stream
           schema: {type: integer, minimum: 1, maximum: 100000, default: 500}
         - name: max_bytes
           in: query
-          description: About the most bytes of events in an answer. An answer may hold one event that is larger.
+          description: Approximate maximum size of the events in a response, in bytes. A single larger event is still returned.
           schema: {type: integer, minimum: 1, maximum: 16777216, default: 1048576}
         - name: wait_ms
           in: query
-          description: The longest wait for the first event. The server never waits longer than 55 s.
+          description: Maximum time to wait for the first event, in milliseconds. The server caps it at 55 s.
           schema: {type: integer, minimum: 0, maximum: 60000, default: 0}
         - name: text
           in: query
-          description: Whether a value that is text but not JSON comes as `value_text` instead of `value_base64`
+          description: Whether non-JSON text values are returned as `value_text` instead of `value_base64`
           schema: {type: boolean, default: false}
         - name: partition
           in: query
@@ -1029,58 +1049,57 @@ paths:
           schema: {type: integer, format: int64, minimum: 0}
         - name: topic_id
           in: query
-          description: |
-            With `partition`: the `topic_id` of an earlier answer. If the topic was created again since then, the answer is `404`.
+          description: 'With `partition`: the `topic_id` of an earlier response. Returns `404` if the topic has since been recreated.'
           schema: {type: string, format: uuid}
         - name: from
           in: query
           description: |
-            Where to begin. With `partition`, it stands instead of `offset`. For a consumer, it counts in partitions without a commit of
-            its group.
+            The start position. With `partition`, an alternative to `offset`. For a consumer, it applies to partitions in which the group
+            has no committed offset.
           schema: {$ref: '#/components/schemas/StartFrom'}
         - name: until
           in: query
           description: |
-            With `partition`: stop before the first event of this time or later, or else at the present end. Such a read never waits for
-            new events. With `follow=true`, one answer has all lines up to there; if it is cut short, its last chunk is missing.
-            Server-sent events do not take it.
+            With `partition`: stops before the first event at or after this time, or at the current end of the partition. A bounded read
+            never waits for new events. With `follow=true`, the entire range is streamed in one response, which lacks its final HTTP chunk
+            if it is interrupted. Not supported with server-sent events.
           schema: {$ref: '#/components/schemas/StartFrom'}
         - name: consumer_id
           in: query
-          description: The `consumer_id` of an earlier answer; by default, a new consumer is created
+          description: The `consumer_id` of an earlier response. If omitted, a new consumer is created.
           schema: {type: integer, format: int64, minimum: 1}
         - name: group
           in: query
-          description: The group of a new consumer; by default it has a group of its own, `consumer-<id>`
+          description: 'The group of a new consumer. Default: a private group, `consumer-<id>`.'
           schema: {$ref: '#/components/schemas/Label'}
         - name: cursor
           in: query
-          description: The `cursor` of the last answer that arrived
+          description: The `cursor` of the last response received
           schema: {type: string}
         - name: client_id
           in: query
-          description: 'For a new consumer: a name by which people recognize it, such as its host'
+          description: 'For a new consumer: a human-readable name, such as its host name'
           schema: {type: string, minLength: 1, maxLength: 249}
         - name: auto_commit
           in: query
           description: |
-            Whether each poll commits the events of the answers before it; by default `true`, or what the consumer was created with
+            Whether each poll commits the events of previous responses. Default: `true`, or the setting that the consumer was created with.
           schema: {type: boolean}
         - name: auto_commit_interval_ms
           in: query
-          description: 'For a consumer: the shortest time between two automatic commits, by default 1000'
+          description: 'For a consumer: the minimum interval between automatic commits, in milliseconds. Default: 1000.'
           schema: {type: integer, minimum: 0, maximum: 3600000}
         - name: session_timeout_ms
           in: query
-          description: A consumer that is silent for longer loses its partitions to the other members; by default 45000
+          description: "Milliseconds of inactivity after which the consumer's partitions are reassigned to other members. Default: 45000."
           schema: {type: integer, minimum: 1000, maximum: 3600000}
         - name: follow
           in: query
-          description: 'With `application/x-ndjson`: whether the answer continues as events arrive'
+          description: 'With `application/x-ndjson`: whether to keep the response open and stream new events'
           schema: {type: boolean}
         - name: cursors
           in: query
-          description: 'With `application/x-ndjson`: whether lines `{"cursor":"…"}` say where to continue after the lines before them'
+          description: 'With `application/x-ndjson`: whether to include `{"cursor":"…"}` lines, which mark positions to resume from'
           schema: {type: boolean, default: false}
         - name: lastEventId
           in: query
@@ -1088,7 +1107,7 @@ paths:
           schema: {type: string}
         - name: Last-Event-ID
           in: header
-          description: 'With `text/event-stream`: the `id` of the last event that arrived; the stream continues after it'
+          description: 'With `text/event-stream`: the `id` of the last event received. The stream resumes after it.'
           schema: {type: string}
       x-example-queries:
         - {topic: liked, partition: 2, offset: 0}
@@ -1096,7 +1115,7 @@ paths:
         type: object
         properties:
           paused:
-            description: The partitions that this poll does not read; the consumer keeps them with their positions
+            description: Partitions to exclude from this poll. The consumer keeps their assignment and positions.
             type: array
             items: {$ref: '#/components/schemas/TopicPartition'}
       responses:
@@ -1104,25 +1123,25 @@ paths:
           description: The events
           headers:
             Ottla-Next-Offset:
-              description: 'Lines of a partition: the offset to continue with'
+              description: 'NDJSON partition read: the next offset to read'
               schema: {type: integer, format: int64}
             Ottla-Topic-Id:
-              description: 'Lines of a partition: the id of the topic'
+              description: 'NDJSON partition read: the topic id'
               schema: {type: string, format: uuid}
             Ottla-Beyond-End:
-              description: 'Lines of a partition: `true` if the offset lies beyond the end'
+              description: 'NDJSON partition read: `true` if the offset is past the end of the partition'
               schema: {type: boolean}
             Ottla-Leader:
-              description: 'Lines of a partition: `false` if the server could not ask a leader, so that newer events may be missing'
+              description: 'NDJSON partition read: `false` if no leader was reachable, so recent events may be missing'
               schema: {type: boolean}
             Ottla-Node:
-              description: The URL of the node that has answered, if the request was passed on
+              description: The URL of the node that served the request, if it was forwarded
               schema: {type: string}
             Ottla-Consumer-Id:
-              description: 'Lines or a stream of a consumer: its id'
+              description: 'NDJSON or streaming consumer read: the consumer id'
               schema: {type: integer, format: int64}
             Ottla-Cursor:
-              description: 'Lines of a consumer: the cursor to continue with'
+              description: 'NDJSON consumer read: the cursor for the next request'
               schema: {type: string}
           content:
             application/json:
@@ -1150,7 +1169,7 @@ paths:
                       - {topic: liked, partition: 0, offset: 0, timestamp: 1797613194167, key: u2, value: {any: json}, headers: {}}
                     cursor: AQEz4vni0Kg0Ac8JKruNskCLuFcxN--04vIEAAEBAQEAAgEAAwEATCYRTw
             application/x-ndjson:
-              schema: {type: string, description: One `Line` per line; with `follow=true`, empty lines keep the connection alive}
+              schema: {type: string, description: 'One `Line` per line. With `follow=true`, empty lines keep the connection alive.'}
               x-line-schema: {$ref: '#/components/schemas/Line'}
               example: |
                 {"topic":"liked","partition":2,"offset":0,"timestamp":1797613193783,"key":"u42","value":{"post":99},"headers":{}}
@@ -1158,54 +1177,55 @@ paths:
               schema:
                 type: string
                 description: |
-                  The data of each message is an `Event`, and its `id` the place to continue at. Messages of the types `skipped`,
-                  `beyond_end` and `problem` have the same data as those fields of a `Line`.
+                  The data of each message is an `Event`, and its `id` is the position to resume from. Messages of type `skipped`,
+                  `beyond_end` and `problem` carry the same data as the corresponding fields of a `Line`.
               x-line-schema: {$ref: '#/components/schemas/Event'}
               example: |
                 retry: 1000
                 id: AQEz4vni0Kg0Ac8JKruNskCLuFcxN--04vIEAAEBAQEAAgEAAwEATCYRTw
                 data: {"topic":"liked","partition":0,"offset":0,"timestamp":1797613194167,"key":"u2","value":{"any":"json"},"headers":{}}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404':
           description: |
-            `consumer_not_found`: the consumer was deleted, or silent for 7 days. `topic_not_found`: there is no such topic, or none of
-            the consumer's topics exists. `cluster_not_found`.
+            - `consumer_not_found`: the consumer was deleted, or was inactive for 7 days.
+            - `topic_not_found`: the topic does not exist, or none of the consumer's topics does.
+            - `cluster_not_found`: the cluster does not exist.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [cluster_not_found, consumer_not_found, topic_not_found]
         '406':
-          description: '`not_acceptable`: the server cannot send events in any form that `Accept` names'
+          description: '`not_acceptable`: none of the media types in `Accept` is supported'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [not_acceptable]
         '409':
           description: |
-            - `poll_superseded`: a newer poll of this consumer took over; its position has not moved.
-            - `group_protocol`: the group has active members of another protocol, which `protocol` names.
+            - `poll_superseded`: a newer poll by this consumer replaced this one. The position has not advanced.
+            - `group_protocol`: the group has active members that use a different protocol, given in `protocol`.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [group_protocol, poll_superseded]
         '410':
-          description: '`offset_out_of_range`: the events there were deleted; continue at `start_offset`'
+          description: '`offset_out_of_range`: the events at this offset were deleted. Continue at `start_offset`.'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [offset_out_of_range]
         '422':
-          description: '`partition_out_of_range`, or `assignment_too_large`: one consumer would get more partitions than it can have'
+          description: '`partition_out_of_range`, or `assignment_too_large`: the assignment would exceed the partition limit per consumer'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [assignment_too_large, partition_out_of_range]
         '429': {$ref: '#/components/responses/TooManyReaders'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /search:
     get:
@@ -1213,10 +1233,10 @@ paths:
       tags: [Reading]
       summary: Search events
       description: |
-        Finds the events of a topic that meet all given conditions, the newest first. Without a condition, these are the newest events.
+        Finds the events of a topic that match all filters, newest first. Without filters, returns the newest events.
 
-        A request works for about a second, and its answer has what it found until then, perhaps nothing. Send the same request with the
-        `cursor` of the answer to go on. An answer without a `cursor` is the last one. The server keeps nothing of a search.
+        Each request scans for about one second and returns the matches found so far, possibly none. To continue, repeat the request with
+        the returned `cursor`. The last response has no `cursor`. The server keeps no search state.
       parameters:
         - name: topic
           in: query
@@ -1230,62 +1250,62 @@ paths:
           schema: {type: integer, minimum: 0, maximum: 1000000}
         - name: key
           in: query
-          description: The event has exactly this key
+          description: Matches events with exactly this key
           schema: {type: string}
         - name: text
           in: query
-          description: The bytes of the value contain this text, as UTF-8
+          description: Matches events whose value contains this text, encoded as UTF-8
           schema: {type: string}
         - name: header
           in: query
-          description: The event has a header of this name, or, as `name:value`, one with this value
+          description: Matches events that have this header. Use `name:value` to match its value too.
           schema: {type: string}
         - name: pointer
           in: query
-          description: The value is JSON, and this JSON pointer, such as `/user/id`, leads to something in it
+          description: Matches JSON values in which this JSON pointer, such as `/user/id`, resolves
           schema: {type: string, pattern: '^(/([^~]|~[01])*)?$'}
         - name: equals
           in: query
           description: |
-            What `pointer` leads to: the text of a string, or another value as JSON. It needs a `pointer`. Write a number as the event does:
-            `1.5` does not find `1.50`.
+            The value expected at `pointer`: the content of a string, or any other value as JSON. Requires `pointer`. Numbers are compared
+            as text, so `1.5` does not match `1.50`.
           schema: {type: string}
         - name: since
           in: query
-          description: The event is not older than this time
+          description: Earliest event timestamp, inclusive
           schema: {$ref: '#/components/schemas/Time'}
         - name: until
           in: query
-          description: The event is not newer than this time
+          description: Latest event timestamp, inclusive
           schema: {$ref: '#/components/schemas/Time'}
         - name: max_events
           in: query
-          description: The most events in an answer. An answer has about 1 MiB of events at most, or a single one that is larger.
+          description: Maximum number of events per response. A response is also limited to about 1 MiB, unless a single event is larger.
           schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
         - name: cursor
           in: query
-          description: The `cursor` of the last answer; the other parameters must be the same, except for `max_events`
+          description: The `cursor` of the previous response. All other parameters except `max_events` must be unchanged.
           schema: {type: string}
       x-example-queries:
         - {topic: liked, key: u42}
         - {topic: liked, pointer: /post, equals: 99, since: '2026-01-31'}
       responses:
         '200':
-          description: The events that were found, and how far the search has come
+          description: The matching events and the progress of the search
           content:
             application/json:
-              schema: {$ref: '#/components/schemas/FoundEvents'}
+              schema: {$ref: '#/components/schemas/SearchResponse'}
               example:
                 topic: liked
                 events:
                   - {topic: liked, partition: 2, offset: 0, timestamp: 1797613193783, key: u42, value: {post: 99}, headers: {}}
                 scanned_events: 3
                 remaining_events: 0
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404':
-          description: '`topic_not_found`: there is no such topic, or the `cursor` is of an earlier one. `cluster_not_found`.'
+          description: '`cluster_not_found`, or `topic_not_found`: the topic does not exist, or was recreated after the `cursor` was issued'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
@@ -1296,16 +1316,16 @@ paths:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [partition_out_of_range]
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /consumer:
     post:
       operationId: createConsumer
       tags: [Consumers]
-      summary: Create a consumer of one or several topics
-      description: The consumer joins its group at once. `GET /events` also creates a consumer, of one topic, when it needs one.
+      summary: Create a consumer for one or more topics
+      description: The consumer joins its group immediately. `GET /events` can also create a single-topic consumer implicitly.
       requestBody:
         required: true
         content:
@@ -1314,35 +1334,35 @@ paths:
             example: {topics: [liked], group: g1}
       responses:
         '201':
-          description: The consumer is created
+          description: The consumer was created
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Membership'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/TopicNotFound'}
         '409':
-          description: '`group_protocol`: the group has active members of another protocol, which `protocol` names'
+          description: '`group_protocol`: the group has active members that use a different protocol, given in `protocol`'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [group_protocol]
         '422':
-          description: '`assignment_too_large`: one consumer would get more partitions than it can have'
+          description: '`assignment_too_large`: the assignment would exceed the partition limit per consumer'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [assignment_too_large]
         '429': {$ref: '#/components/responses/TooManyConsumers'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
     get:
       operationId: listConsumers
       tags: [Consumers]
-      summary: List the consumers that asked last
-      description: The consumers of Kafka's clients are in the list, too.
+      summary: List the most recently active consumers
+      description: Includes consumers that use the Kafka protocol.
       parameters:
         - name: cluster
           in: query
@@ -1357,7 +1377,7 @@ paths:
           schema: {type: integer, minimum: 1, maximum: 10000, default: 100}
       responses:
         '200':
-          description: The consumers, the one that asked last first
+          description: The consumers, most recently active first
           content:
             application/json:
               schema:
@@ -1367,13 +1387,13 @@ paths:
                   consumers:
                     type: array
                     items: {$ref: '#/components/schemas/ListedConsumer'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/ClusterNotFound'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /consumer/{id}:
     parameters:
@@ -1381,34 +1401,34 @@ paths:
     get:
       operationId: getConsumer
       tags: [Consumers]
-      summary: See a consumer with its settings and partitions
+      summary: Describe a consumer, its settings and its assignment
       responses:
         '200':
           description: The consumer
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Consumer'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/ConsumerNotFound'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
     delete:
       operationId: deleteConsumer
       tags: [Consumers]
       summary: Delete a consumer
-      description: The other members of its group get its partitions at once.
+      description: Its partitions are immediately reassigned to the other members of its group.
       responses:
-        '204': {description: The consumer is deleted}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '204': {description: The consumer was deleted}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/ConsumerNotFound'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /consumer/{id}/heartbeat:
     parameters:
@@ -1416,28 +1436,28 @@ paths:
     post:
       operationId: heartbeat
       tags: [Consumers]
-      summary: Keep a consumer's session while its work takes longer than `session_timeout_ms`
+      summary: Keep a consumer's session alive when processing exceeds `session_timeout_ms`
       responses:
         '200':
-          description: The consumer's session continues
+          description: The session was extended
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Membership'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/ConsumerNotFound'}
         '409': {$ref: '#/components/responses/NotAssigned'}
         '422':
-          description: '`assignment_too_large`: the consumer would get more partitions than it can have'
+          description: '`assignment_too_large`: the assignment would exceed the partition limit per consumer'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [assignment_too_large]
         '429': {$ref: '#/components/responses/TooManyConsumers'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /consumer/{id}/seek:
     parameters:
@@ -1445,8 +1465,8 @@ paths:
     post:
       operationId: seek
       tags: [Consumers]
-      summary: Move the positions at which a consumer continues to read
-      description: The consumer's commits stay. Send either `to` or `offsets`. Poll without a `cursor` afterwards.
+      summary: Change a consumer's read positions
+      description: Committed offsets are not changed. Send either `to` or `offsets`, and omit `cursor` from the next poll.
       requestBody:
         required: true
         content:
@@ -1464,13 +1484,13 @@ paths:
                     additionalProperties: false
                     required: [partition, offset]
                     properties:
-                      topic: {description: May be left out if the consumer has only one topic, type: string}
+                      topic: {description: Optional if the consumer has only one topic, type: string}
                       partition: {type: integer, minimum: 0, maximum: 1000000}
                       offset: {description: The offset of the next event to read, type: integer, format: int64, minimum: 0}
             example: {offsets: [{topic: liked, partition: 1, offset: 1}]}
       responses:
         '200':
-          description: The positions that were moved
+          description: The new positions
           content:
             application/json:
               schema:
@@ -1481,7 +1501,7 @@ paths:
                   group: {type: string}
                   positions: {type: array, items: {$ref: '#/components/schemas/PartitionOffset'}}
               example: {consumer_id: 2, group: g1, positions: [{topic: liked, partition: 1, offset: 1}]}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404':
@@ -1492,14 +1512,14 @@ paths:
               x-codes: [consumer_not_found, topic_not_found]
         '409': {$ref: '#/components/responses/NotAssigned'}
         '422':
-          description: '`partition_out_of_range`, or `offset_beyond_end`: there is no such offset yet'
+          description: '`partition_out_of_range`, or `offset_beyond_end`: the offset is past the end of the partition'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [offset_beyond_end, partition_out_of_range]
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /offset:
     post:
@@ -1507,12 +1527,12 @@ paths:
       tags: [Offsets]
       summary: Commit offsets, or reset a group
       description: |
-        A committed offset is the offset of the next event. Send one of these:
+        A committed offset is the offset of the next event to read. Send one of these combinations:
 
-        - `consumer_id` alone commits all events that the consumer was given so far.
-        - `consumer_id` and `cursor` commit all events up to that answer or event.
-        - `consumer_id` and `offsets` commit exactly these offsets, and may lower a commit.
-        - `group`, `topic` and either `to` or `offsets` set the position of a group that nobody uses.
+        - Only `consumer_id`: commits all events delivered to the consumer so far.
+        - `consumer_id` and `cursor`: commits all events up to and including that response or event.
+        - `consumer_id` and `offsets`: commits exactly these offsets, which may be lower than the current ones.
+        - `group`, `topic` and either `to` or `offsets`: resets the offsets of a group that has no active members.
       requestBody:
         required: true
         content:
@@ -1520,13 +1540,13 @@ paths:
             schema: {$ref: '#/components/schemas/Commit'}
             examples:
               position:
-                summary: All events that the consumer was given
+                summary: All events delivered to the consumer
                 value: {consumer_id: 2}
               offsets:
                 summary: Exact offsets
                 value: {consumer_id: 2, offsets: [{topic: liked, partition: 1, offset: 1, metadata: half}]}
               reset:
-                summary: A group that nobody uses
+                summary: Reset an inactive group
                 value: {group: nightly, topic: liked, to: earliest}
       responses:
         '200':
@@ -1537,14 +1557,14 @@ paths:
                 type: object
                 required: [group, committed]
                 properties:
-                  consumer_id: {description: Missing after the reset of a group, type: integer, format: int64}
+                  consumer_id: {description: Omitted for a group reset, type: integer, format: int64}
                   group: {type: string}
                   committed: {type: array, items: {$ref: '#/components/schemas/PartitionOffset'}}
               example:
                 consumer_id: 2
                 group: g1
                 committed: [{topic: liked, partition: 0, offset: 2}, {topic: liked, partition: 1, offset: 1}]
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404':
@@ -1555,29 +1575,29 @@ paths:
               x-codes: [cluster_not_found, consumer_not_found, group_not_found, topic_not_found]
         '409':
           description: |
-            - `not_assigned`: the partition now belongs to another member, and nothing was committed.
-            - `position_lost`: the server does not know what the consumer was given. Poll first, or commit a cursor.
+            - `not_assigned`: the partition is now assigned to another member. Nothing was committed.
+            - `position_lost`: the coordinator no longer has the consumer's position. Poll first, or commit a cursor.
             - `group_active`: the group has active members.
-            - `group_protocol`: the consumer's group now follows another protocol, which `protocol` names.
+            - `group_protocol`: the group now uses a different protocol, given in `protocol`.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [group_active, group_protocol, not_assigned, position_lost]
         '422':
-          description: '`partition_out_of_range`, or `offset_beyond_end`: there is no such offset to commit yet'
+          description: '`partition_out_of_range`, or `offset_beyond_end`: the offset is past the end of the partition'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [offset_beyond_end, partition_out_of_range]
         '429': {$ref: '#/components/responses/TooManyConsumers'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
     get:
       operationId: getOffsets
       tags: [Offsets]
-      summary: See the progress of a consumer or a group
-      description: Send `consumer_id`, or send `group`.
+      summary: Get the offsets and lag of a consumer or group
+      description: Send either `consumer_id` or `group`.
       parameters:
         - name: consumer_id
           in: query
@@ -1593,7 +1613,7 @@ paths:
         - $ref: '#/components/parameters/Cluster'
       responses:
         '200':
-          description: The progress in each partition
+          description: The offsets and lag of each partition
           content:
             application/json:
               schema:
@@ -1603,7 +1623,7 @@ paths:
                   group: {type: string}
                   partitions: {type: array, items: {$ref: '#/components/schemas/Progress'}}
               example: {group: g1, partitions: [{topic: liked, partition: 1, position: 1, committed: 1, end_offset: 6, lag: 5, lag_ms: 1250}]}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404':
@@ -1612,15 +1632,15 @@ paths:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [cluster_not_found, consumer_not_found, group_not_found, topic_not_found]
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /group:
     get:
       operationId: listGroups
       tags: [Groups]
-      summary: List the consumer groups of one cluster or of all
+      summary: List consumer groups
       parameters:
         - name: cluster
           in: query
@@ -1628,11 +1648,11 @@ paths:
           schema: {type: string}
         - name: topic
           in: query
-          description: Only the groups that read this topic, with their lags in it. It implies `view=summary`
+          description: Only the groups that consume this topic, with their lag in it. Implies `view=summary`.
           schema: {type: string}
         - name: all
           in: query
-          description: Whether groups of single consumers that are not active are listed, too
+          description: Whether to include the private groups of inactive consumers
           schema: {type: boolean, default: false}
         - $ref: '#/components/parameters/View'
       responses:
@@ -1657,29 +1677,33 @@ paths:
                         members: {description: The number of active members, type: integer}
                         topics: {description: 'With `view=summary`: the topics that the group reads', type: array, items: {type: string}}
                         lag:
-                          description: 'With `view=summary`: the events that the group has not committed; `null` while that is not known'
+                          description: 'With `view=summary`: the number of events past the committed offsets; `null` if unknown'
                           type: [integer, 'null']
                           format: int64
                         lag_ms:
-                          description: 'With `view=summary`: the age of the oldest such event, measured about every ten seconds; `null` until then'
+                          description: |
+                            With `view=summary`: the age of the oldest uncommitted event in milliseconds, sampled about every ten seconds;
+                            `null` before the first sample
                           type: [integer, 'null']
                           format: int64
                         recent_lags:
-                          description: 'With `view=summary`: the lags of the last three minutes, oldest first; none if a topic of the group is left out'
+                          description: |
+                            With `view=summary`: lag samples of the last three minutes, oldest first; none if any of the group's topics is
+                            filtered out
                           type: array
                           items: {type: integer, format: int64}
                         idle_ms:
-                          description: 'With `view=summary`: the time since the group had an active member or committed'
+                          description: 'With `view=summary`: milliseconds since the group last had an active member or committed an offset'
                           type: integer
                           format: int64
               example: {groups: [{group: g1, cluster: c1, state: stable, generation: 1, members: 1}]}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/ClusterNotFound'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /group/{name}:
     parameters:
@@ -1693,27 +1717,27 @@ paths:
     get:
       operationId: getGroup
       tags: [Groups]
-      summary: See a group with its members and its progress
+      summary: Describe a group, its members and its offsets
       responses:
         '200':
           description: The group
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Group'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/GroupNotFound'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
     delete:
       operationId: deleteGroup
       tags: [Groups]
-      summary: Delete a group and its commits
+      summary: Delete a group and its committed offsets
       responses:
-        '204': {description: The group is deleted}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '204': {description: The group was deleted}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/GroupNotFound'}
@@ -1723,18 +1747,19 @@ paths:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [group_active]
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /transaction:
     post:
       operationId: transact
       tags: [Transactions]
-      summary: Publish events and finish their input, all or nothing
+      summary: Publish events and acknowledge their input atomically
       description: |
-        Publishes events to any topics of one cluster. It also commits what a consumer has read, or accepts what a worker has taken.
-        After a lost answer, send the same request again. A cursor, a lease or a sequence keeps it from being carried out twice.
+        Atomically publishes events to any topics of one cluster. The same transaction can commit a consumer's offsets or accept events
+        taken from a queue. If the response is lost, retry the same request: a cursor, lease or sequence in the request prevents it from
+        being applied twice.
       requestBody:
         required: true
         content:
@@ -1743,16 +1768,17 @@ paths:
             example: {events: [{topic: liked, key: ann, value: {post: 7}}, {topic: liked, key: bob, value: {post: 7}}]}
       responses:
         '201':
-          description: Everything is on the disks of a majority, and in its partitions
+          description: The transaction is durable on a majority of replicas, and all events are in their partitions
           content:
             application/json:
               schema: {$ref: '#/components/schemas/CommittedTransaction'}
         '202':
-          description: Everything is on the disks of a majority. Some events follow when their partition has a leader.
+          description: |
+            The transaction is durable on a majority of replicas. Some events will be appended once their partition has a leader.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/CommittedTransaction'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404':
@@ -1763,8 +1789,8 @@ paths:
               x-codes: [cluster_not_found, consumer_not_found, queue_not_found, topic_not_found, unknown_producer]
         '409':
           description: |
-            - `already_committed`: the input is finished, perhaps by an earlier attempt. Go on.
-            - `lease_lost`: the queue has taken events back. Take the next ones.
+            - `already_committed`: the input was already acknowledged, possibly by an earlier attempt. Continue with the next input.
+            - `lease_lost`: the worker no longer holds the lease. Take the next events.
             - `not_assigned`, `group_protocol`: as for `POST /offset`.
             - `producer_expired`, `sequence_reused`, `sequence_too_old`: as for `POST /events`.
           content:
@@ -1789,29 +1815,29 @@ paths:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [rate_limited, too_many_delayed, too_many_groups, too_many_producers]
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '507': {$ref: '#/components/responses/DiskFull'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
     get:
       operationId: listTransactions
       tags: [Transactions]
-      summary: List the open transactions of Kafka's clients
+      summary: List the open transactions of Kafka clients
       parameters:
         - $ref: '#/components/parameters/Cluster'
       responses:
         '200':
-          description: The open transactions of each cluster, the oldest first. Data groups without a leader are left out.
+          description: The open transactions of each cluster, oldest first. Those of data groups without a leader are omitted.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/OpenTransactions'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/ClusterNotFound'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /transaction/{id}:
     parameters:
@@ -1827,8 +1853,8 @@ paths:
       tags: [Transactions]
       summary: Abort an open transaction, and fence its producer
       responses:
-        '204': {description: The transaction is aborted}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '204': {description: The transaction was aborted}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404':
@@ -1837,9 +1863,9 @@ paths:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [cluster_not_found, transaction_not_found]
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /queue:
     post:
@@ -1854,24 +1880,24 @@ paths:
             example: {name: senders, topics: [liked]}
       responses:
         '201':
-          description: The queue. `new` says with how many events it begins.
+          description: The queue. `new` is its initial backlog.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Queue'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/TopicNotFound'}
         '409': {$ref: '#/components/responses/QueueConflict'}
         '422': {$ref: '#/components/responses/TopicCompacted'}
         '429': {$ref: '#/components/responses/TooManyQueues'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
     get:
       operationId: listQueues
       tags: [Queues]
-      summary: List the queues, webhooks among them
+      summary: List queues, including webhooks
       parameters:
         - $ref: '#/components/parameters/Cluster'
       responses:
@@ -1880,13 +1906,13 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Queues'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/ClusterNotFound'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /queue/{name}:
     parameters:
@@ -1895,22 +1921,22 @@ paths:
     get:
       operationId: getQueue
       tags: [Queues]
-      summary: See a queue with the numbers of its events
+      summary: Describe a queue and its event counts
       responses:
         '200':
           description: The queue
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Queue'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/QueueNotFound'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
     patch:
-      operationId: changeQueue
+      operationId: updateQueue
       tags: [Queues]
       summary: Change, pause or resume a queue
       requestBody:
@@ -1924,26 +1950,26 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Queue'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/QueueNotFound'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
     delete:
       operationId: deleteQueue
       tags: [Queues]
       summary: Delete a queue, but not its topics
       responses:
-        '204': {description: The queue is deleted}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '204': {description: The queue was deleted}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/QueueNotFound'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /queue/{name}/take:
     parameters:
@@ -1952,31 +1978,32 @@ paths:
     post:
       operationId: takeEvents
       tags: [Queues]
-      summary: Finish events, and take the next ones
+      summary: Acknowledge events and take the next batch
       description: |
-        The events of an answer come from one partition, and take up to 4 MiB. From its third delivery on, an event comes alone.
+        A batch comes from one partition and is limited to 4 MiB. From its third delivery on, an event is no longer batched with other
+        events.
 
-        After a lost answer or a `503`, send the same request again: it gets the same events at once, and that counts as a delivery.
-        The server knows a request by its `id`, and by the leases that it accepts, releases or rejects.
+        After a lost response or a `503`, retry the same request. It immediately returns the same events, which counts as another delivery.
+        A retry is identified by its `id` and by the leases that it accepts, releases or rejects.
       requestBody:
         content:
           application/json:
-            schema: {$ref: '#/components/schemas/Take'}
+            schema: {$ref: '#/components/schemas/TakeRequest'}
             example: {max_events: 2}
       responses:
         '200':
-          description: A majority has the verdicts and the new lease on disk
+          description: The acknowledgements and the new lease are durable on a majority of replicas
           content:
             application/json:
-              schema: {$ref: '#/components/schemas/Taken'}
-        '400': {$ref: '#/components/responses/Invalid'}
+              schema: {$ref: '#/components/schemas/TakeResponse'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/QueueNotFound'}
         '409': {$ref: '#/components/responses/QueueConflict'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /queue/{name}/ack:
     parameters:
@@ -1985,28 +2012,29 @@ paths:
     post:
       operationId: ackEvents
       tags: [Queues]
-      summary: Finish events, or renew their leases
+      summary: Acknowledge events, or renew their leases
       description: |
-        A verdict on one event is an exception to that on its whole answer. A late `accept` counts if nobody else has got the event.
+        A per-event acknowledgement overrides the acknowledgement of its batch. An `accept` after the lease has expired still succeeds if
+        the event has not been delivered to another worker.
       requestBody:
         content:
           application/json:
-            schema: {$ref: '#/components/schemas/Ack'}
+            schema: {$ref: '#/components/schemas/AckRequest'}
             example: {accept: []}
       responses:
         '200':
-          description: A majority has the verdicts on disk
+          description: The acknowledgements are durable on a majority of replicas
           content:
             application/json:
-              schema: {$ref: '#/components/schemas/Acked'}
-        '400': {$ref: '#/components/responses/Invalid'}
+              schema: {$ref: '#/components/schemas/AckResponse'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/QueueNotFound'}
         '409': {$ref: '#/components/responses/QueueConflict'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /queue/{name}/dead:
     parameters:
@@ -2019,47 +2047,47 @@ paths:
       parameters:
         - name: max_events
           in: query
-          description: The most events of the answer
+          description: Maximum number of events per response
           schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
         - name: cursor
           in: query
-          description: The cursor of the answer before
+          description: The `cursor` of the previous response
           schema: {type: string}
       responses:
         '200':
-          description: The next dead letters; none behind the last
+          description: The next page of dead letters; empty after the last page
           content:
             application/json:
               schema: {$ref: '#/components/schemas/DeadLetters'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/QueueNotFound'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
     delete:
       operationId: discardDeadLetters
       tags: [Queues]
-      summary: Discard dead letters, which stay in their topic
+      summary: Discard dead letters without deleting them from their topic
       requestBody:
         content:
           application/json:
-            schema: {$ref: '#/components/schemas/ChosenLetters'}
+            schema: {$ref: '#/components/schemas/DeadLetterSelection'}
             example: {events: [{topic: liked, partition: 0, offset: 0}]}
       responses:
         '200':
           description: The number of discarded events
           content:
             application/json:
-              schema: {$ref: '#/components/schemas/Counted'}
-        '400': {$ref: '#/components/responses/Invalid'}
+              schema: {$ref: '#/components/schemas/CountResponse'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/QueueNotFound'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /queue/{name}/redrive:
     parameters:
@@ -2068,25 +2096,25 @@ paths:
     post:
       operationId: redriveDeadLetters
       tags: [Queues]
-      summary: Give dead letters to the workers again
+      summary: Redeliver dead letters
       requestBody:
         content:
           application/json:
-            schema: {$ref: '#/components/schemas/ChosenLetters'}
+            schema: {$ref: '#/components/schemas/DeadLetterSelection'}
             example: {events: [{topic: liked, partition: 0, offset: 0}]}
       responses:
         '200':
-          description: The number of events that come again
+          description: The number of events that will be redelivered
           content:
             application/json:
-              schema: {$ref: '#/components/schemas/Counted'}
-        '400': {$ref: '#/components/responses/Invalid'}
+              schema: {$ref: '#/components/schemas/CountResponse'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/QueueNotFound'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /webhook:
     post:
@@ -2094,11 +2122,13 @@ paths:
       tags: [Webhooks]
       summary: Create a webhook
       description: |
-        The server posts the value of each event, signed by Standard Webhooks 1.0.0. The headers `ottla-topic` and `ottla-delivery` come with it,
-        and `ottla-key`, percent-encoded, for keys of up to 1 KiB. The content type is always `application/json`.
+        The server posts the value of each event to the endpoint, signed according to Standard Webhooks 1.0.0. Requests carry the headers
+        `ottla-topic`, `ottla-delivery` and, for keys of up to 1 KiB, the percent-encoded `ottla-key`. The content type is always
+        `application/json`.
 
-        `2xx` accepts the event, and `410` pauses the webhook. All else fails, also a redirect and 20 s without an answer. The retries come after
-        5 s, 5 min, 30 min, 2, 5, 10, 14, 20 and 24 h. A longer `Retry-After` counts, up to a day.
+        A `2xx` response accepts the event, and `410` pauses the webhook. Anything else is a failure, including a redirect or no response
+        within 20 s. Failed deliveries are retried after 5 s, 5 min, 30 min, and 2, 5, 10, 14, 20 and 24 h. A longer `Retry-After` is
+        honored, up to one day.
       requestBody:
         required: true
         content:
@@ -2111,16 +2141,16 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Webhook'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/TopicNotFound'}
         '409': {$ref: '#/components/responses/QueueConflict'}
         '422': {$ref: '#/components/responses/TopicCompacted'}
         '429': {$ref: '#/components/responses/TooManyQueues'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
     get:
       operationId: listWebhooks
       tags: [Webhooks]
@@ -2133,13 +2163,13 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Webhooks'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/ClusterNotFound'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /webhook/{name}:
     parameters:
@@ -2148,22 +2178,22 @@ paths:
     get:
       operationId: getWebhook
       tags: [Webhooks]
-      summary: See a webhook with its target's last answers
+      summary: Describe a webhook and its recent delivery attempts
       responses:
         '200':
           description: The webhook
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Webhook'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/QueueNotFound'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
     patch:
-      operationId: changeWebhook
+      operationId: updateWebhook
       tags: [Webhooks]
       summary: Change, pause or resume a webhook
       requestBody:
@@ -2177,26 +2207,26 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Webhook'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/QueueNotFound'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
     delete:
       operationId: deleteWebhook
       tags: [Webhooks]
       summary: Delete a webhook
       responses:
-        '204': {description: The webhook is deleted}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '204': {description: The webhook was deleted}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/QueueNotFound'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /webhook/{name}/test:
     parameters:
@@ -2207,20 +2237,20 @@ paths:
       tags: [Webhooks]
       summary: Send a test message
       description: |
-        The body is `{"type":"ottla.test"}`. After a success, a target that was down gets events again at once.
+        Posts `{"type":"ottla.test"}` to the endpoint. If the endpoint was marked down and the test succeeds, delivery resumes immediately.
       responses:
         '200':
-          description: What the target has answered
+          description: The result of the delivery attempt
           content:
             application/json:
-              schema: {$ref: '#/components/schemas/TargetAnswer'}
-        '400': {$ref: '#/components/responses/Invalid'}
+              schema: {$ref: '#/components/schemas/DeliveryAttempt'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/QueueNotFound'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /token:
     post:
@@ -2228,8 +2258,8 @@ paths:
       tags: [Tokens]
       summary: Create a token
       description: |
-        The answer has the secret text of the token, which the server does not keep. Several nodes share up to about 3,000 tokens. After a
-        `503` the token may still appear, so list the tokens before you repeat the request.
+        The response contains the token's secret, which the server does not store. A multi-node deployment supports about 3,000 tokens.
+        After a `503` the token may still be created, so list the tokens before retrying.
       requestBody:
         required: true
         content:
@@ -2238,26 +2268,26 @@ paths:
             example: {name: shop, grants: ['produce:orders-*']}
       responses:
         '201':
-          description: The token is created
+          description: The token was created
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Token'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '409':
-          description: '`token_exists`: revoke it first, or take another name'
+          description: '`token_exists`: revoke the existing token, or choose another name'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [token_exists]
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
     get:
       operationId: listTokens
       tags: [Tokens]
-      summary: List the tokens, without their secret texts
+      summary: List tokens, without their secrets
       responses:
         '200':
           description: All tokens
@@ -2268,12 +2298,12 @@ paths:
                 required: [tokens]
                 properties:
                   tokens: {type: array, items: {$ref: '#/components/schemas/Token'}}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /token/{name}:
     parameters:
@@ -2287,10 +2317,10 @@ paths:
       operationId: revokeToken
       tags: [Tokens]
       summary: Revoke a token
-      description: The connections of its users end within a second, streams included.
+      description: Connections that use the token, including streams, are closed within one second.
       responses:
-        '204': {description: The token is revoked}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '204': {description: The token was revoked}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404':
@@ -2299,38 +2329,38 @@ paths:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [token_not_found]
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /history:
     get:
       operationId: getHistory
       tags: [Operating]
-      summary: See the last hour of a cluster, a topic or a consumer group
+      summary: Get the last hour of traffic or consumer lag
       description: |
-        Without `topic` and `group`, the answer is about a cluster. There is a number for each interval, the oldest first. It is `null` where
-        nothing was measured, as before the start of the server or a change of the leading node.
+        Without `topic` or `group`, returns the traffic of a cluster. Each series has one sample per interval, oldest first. A sample is
+        `null` if nothing was measured, for example before the server started or the controller changed.
       parameters:
         - $ref: '#/components/parameters/Cluster'
         - name: topic
           in: query
-          description: The traffic of this topic
+          description: Returns the traffic of this topic
           schema: {type: string}
         - name: group
           in: query
-          description: The lag of this group, which has the events that it has not committed
+          description: Returns the lag of this consumer group, in events
           schema: {type: string}
       responses:
         '200':
-          description: The last hour
+          description: The time series for the last hour
           content:
             application/json:
               schema:
                 anyOf:
                   - $ref: '#/components/schemas/TrafficHistory'
                   - $ref: '#/components/schemas/LagHistory'
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404':
@@ -2339,71 +2369,71 @@ paths:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [cluster_not_found, group_not_found, topic_not_found]
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /metrics:
     get:
       operationId: getMetrics
       tags: [Operating]
-      summary: Get the metrics, for Prometheus
+      summary: Get Prometheus metrics
       parameters:
         - name: names
           in: query
-          description: Names of metrics with commas between them; without it, all metrics
+          description: 'Comma-separated metric names. Default: all metrics.'
           schema: {type: string}
       responses:
         '200':
-          description: The metrics, in the form that `Accept` asks for
+          description: The metrics, in the format selected by `Accept`
           content:
             text/plain: {schema: {type: string}}
             application/openmetrics-text: {schema: {type: string}}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /node:
     get:
       operationId: listNodes
       tags: [Operating]
-      summary: List the nodes of the deployment, as the one that is asked sees them
+      summary: List the nodes of the deployment, as seen by the responding node
       responses:
         '200':
-          description: All nodes. A server that is alone is the only one.
+          description: All nodes. A single-node deployment lists only itself.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Nodes'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /node/{id}:
     parameters:
       - name: id
         in: path
         required: true
-        description: The number of the node
+        description: The node id
         schema: {type: integer, minimum: 1, maximum: 999999}
         example: 2
     delete:
       operationId: removeNode
       tags: [Operating]
       summary: Remove a drained node
-      description: Its number is never used again.
+      description: The node id is never reused.
       responses:
         '200':
-          description: The nodes that are left
+          description: The remaining nodes
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Nodes'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404':
@@ -2413,35 +2443,35 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [node_not_found]
         '409':
-          description: '`node_in_use`: it still has brokers or a vote'
+          description: '`node_in_use`: the node still hosts brokers, or is a voter in the controller quorum'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [node_in_use]
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /node/{id}/drain:
     parameters:
       - name: id
         in: path
         required: true
-        description: The number of the node
+        description: The node id
         schema: {type: integer, minimum: 1, maximum: 999999}
         example: 2
     post:
       operationId: drainNode
       tags: [Operating]
-      summary: Move all brokers away from a node
-      description: If the node does not answer for ten seconds, its brokers are made again from their other replicas.
+      summary: Drain a node by reassigning its brokers
+      description: If the node is unreachable for ten seconds, its brokers are rebuilt from the other replicas.
       responses:
         '200':
-          description: The brokers have begun to leave
+          description: Reassignment has started
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Nodes'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404':
@@ -2451,26 +2481,26 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [node_not_found]
         '422':
-          description: '`not_enough_nodes`: fewer than three nodes would stay'
+          description: '`not_enough_nodes`: fewer than three nodes would remain'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [not_enough_nodes]
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
     delete:
       operationId: cancelDrain
       tags: [Operating]
-      summary: Let a node have brokers again
-      description: Brokers come back as far as the balance needs it.
+      summary: Cancel the draining of a node
+      description: Brokers are reassigned to the node as needed to balance the deployment.
       responses:
         '200':
-          description: The node is not drained any more
+          description: The node can host brokers again
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Nodes'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404':
@@ -2479,30 +2509,30 @@ paths:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [node_not_found]
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /node/{id}/replace:
     parameters:
       - name: id
         in: path
         required: true
-        description: The number of the lost node
+        description: The id of the lost node
         schema: {type: integer, minimum: 1, maximum: 999999}
         example: 2
     post:
       operationId: replaceNode
       tags: [Operating]
-      summary: Give the place of a lost node to the new one that waits to join
-      description: The lost node is never listened to again. The new one copies all data from the others.
+      summary: Replace a lost node with a new node that is waiting to join
+      description: The lost node is permanently fenced. The new node copies all data from the other nodes.
       responses:
         '200':
-          description: The new node has the place
+          description: The new node has replaced the lost node
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Nodes'}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404':
@@ -2512,50 +2542,51 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [node_not_found]
         '409':
-          description: '`node_in_use`: the node answers, so it is not lost'
+          description: '`node_in_use`: the node is still reachable'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [node_in_use]
         '422':
-          description: '`not_enough_nodes`: no new node waits, or several do'
+          description: '`not_enough_nodes`: exactly one new node must be waiting to join'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [not_enough_nodes]
-        '500': {$ref: '#/components/responses/Failed'}
+        '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /health/live:
     get:
       operationId: isLive
       tags: [Operating]
-      summary: Ask whether the process answers
+      summary: Check liveness
       responses:
         '200':
-          description: The process answers
+          description: The process is responding
           content:
             application/json:
               schema: {type: object, required: [status], properties: {status: {type: string, const: live}}}
               example: {status: live}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /health/ready:
     get:
       operationId: isReady
       tags: [Operating]
-      summary: Ask whether everything is served
+      summary: Check readiness
       parameters:
         - name: scope
           in: query
-          description: |-
-            With `node`, the answer is about the node that is asked, whether or not the deployment has a leader: it has its place, its brokers
-            run, and they have all data
+          description: |
+            With `node`, checks only the responding node, whether or not there is a controller. A node is ready when it has joined the
+            deployment and its brokers are running and in sync.
           schema: {type: string, enum: [node]}
       responses:
         '200':
-          description: No cluster is damaged, and every group has a leader that appends; or this node is ready
+          description: |
+            No cluster is damaged, and every Raft group has a leader that accepts writes. With `scope=node`: this node is ready.
           content:
             application/json:
               schema:
@@ -2566,10 +2597,12 @@ paths:
                   warnings:
                     type: array
                     items: {type: string}
-                    description: Clusters that take no events because their disks are full, and what strangers on the network can do, if the server was started with `insecure`
+                    description: |
+                      Clusters that reject writes because their disks are full, and the security exposure of a server started with
+                      `insecure`
               example: {status: ready}
         '503':
-          description: '`not_ready`, with one sentence for each problem in `reasons`'
+          description: '`not_ready`: `reasons` lists each problem'
           headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
           content:
             application/problem+json:
@@ -2583,20 +2616,20 @@ paths:
                 code: not_ready
                 retriable: true
                 reasons: ['cluster c1: data group 3 has no leader']
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /:
     get:
       operationId: getHome
       tags: [Operating]
-      summary: Describe the server and its state in a few lines
+      summary: Get a short summary of the server and its state
       responses:
         '200':
-          description: A web page for those who accept one, else text
+          description: HTML if the client accepts it, otherwise plain text
           content:
             text/plain: {schema: {type: string}}
             text/html: {schema: {type: string}}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /openapi.yaml:
     get:
@@ -2608,21 +2641,21 @@ paths:
           description: This document
           content:
             application/yaml: {schema: {type: string}}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /docs:
     get:
       operationId: getDocs
       tags: [Operating]
-      summary: Read this document as a web page, and try its requests
+      summary: Open the interactive API reference
       responses:
         '200':
           description: The page
           content:
             text/html: {schema: {type: string}}
         '304':
-          description: The client has the current page, as its `If-None-Match` says
-        default: {$ref: '#/components/responses/Refused'}
+          description: 'Not modified: `If-None-Match` matches the current version'
+        default: {$ref: '#/components/responses/GenericError'}
 
   /docs/{file}:
     get:
@@ -2641,60 +2674,60 @@ paths:
           content:
             application/json: {schema: {type: object, additionalProperties: true}}
         '404':
-          description: '`route_not_found`: the page has no such file'
+          description: '`route_not_found`: no such file'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [route_not_found]
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /caller:
     get:
       operationId: getCaller
       tags: [Operating]
-      summary: See who you are for the server, and what you may do
+      summary: Get the authenticated principal and its permissions
       responses:
         '200':
-          description: The caller
+          description: The principal
           content:
             application/json:
               schema:
                 type: object
                 required: [name, authentication, rights]
                 properties:
-                  name: {description: The name of the token or certificate; `anybody` if the server asks for neither, type: string}
+                  name: {description: The name of the token or certificate; `anybody` if authentication is disabled, type: string}
                   authentication:
                     description: |
-                      - `none`: the server asks for nothing, and everybody may do everything.
-                      - `token`: the caller has a token of the server.
-                      - `provider`: the caller has a token of the identity provider.
-                      - `certificate`: the caller has connected with a certificate.
+                      - `none`: authentication is disabled, and all requests are allowed.
+                      - `token`: a token issued by this server.
+                      - `provider`: a token issued by the identity provider.
+                      - `certificate`: a client certificate.
                     type: string
                     enum: [none, token, provider, certificate]
                   rights:
-                    description: A role, grants such as `produce:orders-*`, or both; empty if the caller may do nothing
+                    description: 'The permissions: a role, grants such as `produce:orders-*`, or both. May be empty.'
                     type: array
                     items: {type: string}
               example: {name: web, authentication: token, rights: ['produce:orders-*']}
-        '400': {$ref: '#/components/responses/Invalid'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /audit:
     get:
       operationId: listAudit
       tags: [Operating]
-      summary: See who changed what, and who was refused
+      summary: List recent administrative changes and denied requests
       description: |
-        The entries are those of the audit log, without secrets. A node keeps the newest 1000 of each outcome in memory, since its start. With
-        several nodes, the leading one answers with its own entries.
+        Returns audit log entries, without secrets. Each node keeps the latest 1000 entries per outcome in memory, and loses them on
+        restart. In a multi-node deployment, the controller returns its own entries.
       parameters:
         - name: max_entries
           in: query
           schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
         - name: outcome
           in: query
-          description: Only the changes, or only the refused callers
+          description: Only the entries with this outcome
           schema: {$ref: '#/components/schemas/AuditOutcome'}
       responses:
         '200':
@@ -2705,8 +2738,8 @@ paths:
                 type: object
                 required: [node, since, entries]
                 properties:
-                  node: {description: The number of the node that has these entries, type: integer}
-                  since: {description: The time at which this node began to keep entries, type: string, format: date-time}
+                  node: {description: The id of the node that recorded these entries, type: integer}
+                  since: {description: When this node started recording, type: string, format: date-time}
                   entries:
                     type: array
                     items:
@@ -2715,39 +2748,40 @@ paths:
                       properties:
                         time: {type: string, format: date-time}
                         outcome: {$ref: '#/components/schemas/AuditOutcome'}
-                        caller: {description: The name of the caller; `-` if it is not known, type: string}
-                        credential: {description: The part of the credentials that is no secret; `-` if the caller is not known, type: string}
+                        caller: {description: The name of the principal; `-` if unknown, type: string}
+                        credential: {description: The non-secret part of the credential; `-` if the principal is unknown, type: string}
                         remote: {description: The address of the client, type: string}
                         method: {type: string}
                         path: {type: string}
-                        fields: {description: The first 200 characters of the JSON of a change, with `?` for spaces, type: string}
-                        status: {description: The status of the answer, type: integer}
-        '400': {$ref: '#/components/responses/Invalid'}
+                        fields: {description: 'The first 200 characters of the JSON of a change, with spaces replaced by `?`', type: string}
+                        status: {description: The HTTP status of the response, type: integer}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /console:
     get:
       operationId: getConsole
       tags: [Operating]
-      summary: Get the console, a web page that shows the server at work
-      description: Browsers get the same page at `/`. The page itself needs no token; it asks for one.
+      summary: Open the web console
+      description: |
+        Browsers receive the same page at `/`. The page is served without authentication, and prompts for a token if one is required.
       responses:
         '200':
           description: The page
           content:
             text/html: {schema: {type: string}}
         '304':
-          description: The client has the current page, as its `If-None-Match` says
-        default: {$ref: '#/components/responses/Refused'}
+          description: 'Not modified: `If-None-Match` matches the current version'
+        default: {$ref: '#/components/responses/GenericError'}
 
   /console/{file}:
     get:
       operationId: getConsoleFile
       tags: [Operating]
-      summary: Get a file of that page
+      summary: Get a static file of the console
       parameters:
         - name: file
           in: path
@@ -2764,33 +2798,33 @@ paths:
             text/javascript: {schema: {type: string}}
             text/plain: {schema: {type: string}}
         '304':
-          description: The client has the current file, as its `If-None-Match` says
+          description: 'Not modified: `If-None-Match` matches the current version'
         '404':
-          description: '`route_not_found`: the page has no such file'
+          description: '`route_not_found`: no such file'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [route_not_found]
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
   /favicon.ico:
     get:
       operationId: getIcon
       tags: [Operating]
-      summary: Get the icon of the web pages
+      summary: Get the favicon
       responses:
         '200':
           description: The icon
           content:
             image/png: {schema: {type: string, format: binary}}
-        default: {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/GenericError'}
 
 components:
   securitySchemes:
     bearer:
       type: http
       scheme: bearer
-      description: A token of the server, if it asks for one
+      description: An access token; required if authentication is enabled
     basic:
       type: http
       scheme: basic
@@ -2814,12 +2848,12 @@ components:
     Cluster:
       name: cluster
       in: query
-      description: May be left out if the request can mean only one cluster; else the answer is `400 cluster_required` with `candidates`
+      description: Optional if the cluster is unambiguous. Otherwise, omitting it returns `400 cluster_required` with `candidates`.
       schema: {type: string}
     View:
       name: view
       in: query
-      description: '`summary`: sums in place of details, which is quick with thousands of entries'
+      description: '`summary` returns totals instead of details, which is faster with thousands of entries'
       schema: {type: string, enum: [summary]}
     ClusterName:
       name: name
@@ -2845,14 +2879,12 @@ components:
 
   headers:
     Retry-After:
-      description: The number of seconds after which the same request may succeed
+      description: Seconds to wait before retrying
       schema: {type: integer, minimum: 1}
 
   responses:
-    Invalid:
-      description: |
-        The request is not valid. `field` and `detail` say what is wrong. With `cluster_required`, several `candidates` may be meant: name
-        a `cluster`.
+    InvalidRequest:
+      description: The request is invalid; see `field` and `detail`. For `cluster_required`, set `cluster` to one of the `candidates`.
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
@@ -2866,10 +2898,10 @@ components:
             retriable: false
             field: name
     Unauthorized:
-      description: The server asks for a token or a client's certificate, and the request has none that is valid
+      description: The request lacks a valid token or client certificate
       headers:
         WWW-Authenticate:
-          description: The ways to send a token
+          description: The supported authentication schemes
           schema: {type: string}
       content:
         application/problem+json:
@@ -2877,9 +2909,9 @@ components:
           x-codes: [unauthenticated]
     Forbidden:
       description: |
-        - `forbidden`: the caller's rights do not include this.
-        - `forbidden_origin`: the request comes from a web page of another origin, or `Host` does not name this server.
-        - `internal_topic`: the topic is the system's own.
+        - `forbidden`: the principal lacks the required permission.
+        - `forbidden_origin`: the request is cross-origin, or `Host` does not match this server.
+        - `internal_topic`: the operation is not allowed on an internal topic.
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
@@ -2903,7 +2935,7 @@ components:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [cluster_not_found, topic_not_found]
     ConsumerNotFound:
-      description: '`consumer_not_found`: the consumer was deleted, or silent for 7 days. Create another consumer.'
+      description: '`consumer_not_found`: the consumer was deleted, or was inactive for 7 days. Create a new consumer.'
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
@@ -2921,53 +2953,54 @@ components:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [cluster_not_found, queue_not_found]
     QueueConflict:
-      description: '`queue_exists`, or `group_protocol`: a consumer group or a webhook has this name'
+      description: |
+        `queue_exists`, or `group_protocol`: the name belongs to a consumer group or a webhook, which share a namespace with queues
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [group_protocol, queue_exists]
     TopicCompacted:
-      description: '`topic_compacted`: a queue would miss events of such a topic'
+      description: '`topic_compacted`: queues do not support compacted topics, because compaction could remove undelivered events'
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [topic_compacted]
     TooManyQueues:
-      description: '`too_many_queues`: a cluster may have 1,000 queues, with 5,000 partitions in all'
+      description: '`too_many_queues`: a cluster is limited to 1,000 queues, with a total of 5,000 partitions'
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [too_many_queues]
     BrokerFailed:
-      description: '`broker_failed`: the broker cannot be started; `detail` says why'
+      description: '`broker_failed`: the broker cannot be started; see `detail`'
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [broker_failed]
     NotAssigned:
       description: |
-        - `not_assigned`: the consumer has no subscription, or the partition belongs to another member.
-        - `group_protocol`: the consumer's group now follows another protocol, which `protocol` names.
+        - `not_assigned`: the consumer has no subscription, or the partition is assigned to another member.
+        - `group_protocol`: the group now uses a different protocol, given in `protocol`.
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [group_protocol, not_assigned]
     TooManyPartitions:
-      description: '`too_many_partitions`: there is no memory for more'
+      description: '`too_many_partitions`: not enough memory for more partitions'
       headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [too_many_partitions]
     TooManyProducers:
-      description: '`too_many_producers`, or `too_many_delayed` for events with `delay_ms`: there is no memory for more'
+      description: '`too_many_producers`, or `too_many_delayed` for events with `delay_ms`: the memory limit is reached'
       headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [too_many_delayed, too_many_producers]
     TooManyConsumers:
-      description: '`too_many_consumers`, or `too_many_groups`: there is no memory for more'
+      description: '`too_many_consumers`, or `too_many_groups`: the memory limit is reached'
       headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
       content:
         application/problem+json:
@@ -2975,66 +3008,66 @@ components:
           x-codes: [too_many_consumers, too_many_groups]
     TooManyReaders:
       description: |
-        - `too_many_consumers`, `too_many_groups`: there is no memory for more.
-        - `too_many_streams`: the server, or the client's address, has as many streams as it may have.
+        - `too_many_consumers`, `too_many_groups`: the memory limit is reached.
+        - `too_many_streams`: the stream limit of the server or of the client's IP address is reached.
       headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [too_many_consumers, too_many_groups, too_many_streams]
-    Failed:
+    ServerError:
       description: |
-        - `cluster_damaged`: the cluster is not served; `detail` says what is broken.
-        - `damaged_record`: no replica that can be reached has an undamaged copy of these events; other offsets can be read.
-        - `internal_error`: the server failed; its log says why.
+        - `cluster_damaged`: the cluster is offline; see `detail`.
+        - `damaged_record`: no reachable replica has an intact copy of these events. Other offsets remain readable.
+        - `internal_error`: an unexpected failure; see the server log.
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [cluster_damaged, damaged_record, internal_error]
     Unavailable:
       description: |
-        The same request may succeed in a moment:
+        A temporary failure. A retry may succeed.
 
-        - `no_leader`: a new leader is being elected, or too few brokers run.
-        - `not_ready`: the server or the cluster starts or stops.
-        - `overloaded`: there is no memory for the request at the moment.
-        - `coordinator_changed`: the group's coordinator has moved meanwhile.
-        - `not_committed`: the request was not committed in time, and may still have its effect.
+        - `no_leader`: a leader election is in progress, or too few brokers are running.
+        - `not_ready`: the server or cluster is starting or stopping.
+        - `overloaded`: not enough memory is currently available for the request.
+        - `coordinator_changed`: the group coordinator changed during the request.
+        - `not_committed`: the commit timed out. The request may still take effect.
       headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [coordinator_changed, no_leader, not_committed, not_ready, overloaded]
     DiskFull:
-      description: '`disk_full`: less than the reserve is free on a disk'
+      description: '`disk_full`: free disk space is below the reserve'
       headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [disk_full]
-    Refused:
+    GenericError:
       description: |
-        The server could not read the request, or could not handle it. Any request may get one of these answers:
+        Errors that any request can return:
 
-        - 400 `bad_request`, `body_incomplete`, `invalid_request`: it is not valid HTTP, or has an unknown field
-        - 403 `forbidden_origin`: it comes from a web page of another origin, or `Host` does not name this server
-        - 404 `route_not_found`: there is nothing at this path
-        - 405 `method_not_allowed`: `allow` lists the methods that the path has
-        - 408 `request_timeout`: it did not arrive in time
-        - 413 `body_too_large`: the body is larger than the limit
-        - 414 `uri_too_long`: put fields into a JSON body
-        - 415 `unsupported_media_type`, `unsupported_encoding`: this `Content-Type` or `Content-Encoding` is not supported here
-        - 429 `rate_limited`: the token's limits allow no more at this moment
-        - 429 `too_many_connections`: the client's address has as many connections as it may have
-        - 431 `headers_too_large`
-        - 500 `internal_error`: the server failed; its log says why
-        - 501 `unsupported_transfer_encoding`: the server supports only `chunked`
-        - 503 `not_ready`, `overloaded`: the server starts or stops, or has no memory for the request
-        - 505 `http_version_not_supported`: the server speaks HTTP/1.1 and HTTP/1.0
+        - 400 `bad_request`, `body_incomplete`, `invalid_request`: malformed HTTP, or an unknown field
+        - 403 `forbidden_origin`: the request is cross-origin, or `Host` does not match this server
+        - 404 `route_not_found`: unknown path
+        - 405 `method_not_allowed`: `allow` lists the allowed methods
+        - 408 `request_timeout`: the request was not received in time
+        - 413 `body_too_large`: the body exceeds the limit
+        - 414 `uri_too_long`: send the fields in a JSON body instead
+        - 415 `unsupported_media_type`, `unsupported_encoding`: the route does not support this `Content-Type` or `Content-Encoding`
+        - 429 `rate_limited`: the token's quota is exceeded
+        - 429 `too_many_connections`: the connection limit of the client's IP address is reached
+        - 431 `headers_too_large`: the headers exceed 32 KiB
+        - 500 `internal_error`: an unexpected failure; see the server log
+        - 501 `unsupported_transfer_encoding`: only `chunked` is supported
+        - 503 `not_ready`, `overloaded`: the server is starting or stopping, or lacks memory for the request
+        - 505 `http_version_not_supported`: only HTTP/1.1 and HTTP/1.0 are supported
       headers:
         Retry-After: {$ref: '#/components/headers/Retry-After'}
         Allow:
-          description: 'After `405`: the methods that the path has'
+          description: 'With `405`: the allowed methods'
           schema: {type: string}
       content:
         application/problem+json:
@@ -3072,28 +3105,28 @@ components:
         name:
           type: string
           pattern: '^[A-Za-z0-9][A-Za-z0-9._@-]{0,99}$'
-          description: The name of the token's user
+          description: The name of the principal
         role:
           type: [string, 'null']
           enum: [admin, operator, null]
-          description: '`operator` may do everything but manage tokens. A token needs a role or a grant'
+          description: '`operator` allows everything except managing tokens. A token requires a role or at least one grant.'
         grants:
           type: [array, 'null']
           items: {type: string}
-          description: Rights such as `consume:orders-*`
+          description: Permissions, such as `consume:orders-*`
         lifetime_seconds:
           type: [integer, 'null']
           minimum: 1
           maximum: 315360000
-          description: The time after which the token expires; without it, never
+          description: 'Seconds until the token expires. Default: no expiry.'
         requests_per_second: {type: [integer, 'null'], format: int64, minimum: 1}
         received_bytes_per_second: {type: [integer, 'null'], format: int64, minimum: 1024}
         sent_bytes_per_second: {type: [integer, 'null'], format: int64, minimum: 1024}
         requests_at_once: {type: [integer, 'null'], format: int64, minimum: 1}
     AuditOutcome:
       description: |
-        - `changed`: a request that needs an operator or administrator, and changes something. `status` says whether it did.
-        - `denied`: a request that was refused because of its caller.
+        - `changed`: a modifying request that requires the operator or admin role. `status` shows whether it succeeded.
+        - `denied`: a request that failed authentication or authorization.
       type: string
       enum: [changed, denied]
     Token:
@@ -3101,8 +3134,8 @@ components:
       required: [name, id, role, grants, created_at, expires_at]
       properties:
         name: {type: string}
-        id: {type: string, description: The part of the token that is no secret}
-        token: {type: string, description: The secret text; only in the answer that creates the token}
+        id: {type: string, description: The non-secret part of the token}
+        token: {type: string, description: The secret; returned only when the token is created}
         role: {type: [string, 'null']}
         grants: {type: array, items: {type: string}}
         requests_per_second: {type: [integer, 'null'], format: int64}
@@ -3112,52 +3145,52 @@ components:
         created_at: {type: string, format: date-time}
         expires_at: {type: [string, 'null'], format: date-time}
     Problem:
-      description: A refusal (RFC 9457)
+      description: An error response (RFC 9457 problem details)
       type: object
       required: [type, title, status, detail, code, retriable]
       properties:
         type: {type: string, examples: ['urn:ottla:problem:topic_not_found']}
         title: {type: string}
         status: {type: integer}
-        detail: {description: A sentence for a person; it may change, type: string}
-        code: {description: A stable name for programs, type: string}
+        detail: {description: 'A human-readable message, which may change between versions', type: string}
+        code: {description: 'A stable, machine-readable error code', type: string}
         retriable: {description: Whether the same request may succeed later, type: boolean}
         appended:
           description: |
-            In the answer to every failed publish. `false`: nothing was or will be appended. `"unknown"`: events may have been appended.
+            Present for every failed publish. `false`: nothing was or will be appended. `"unknown"`: events may have been appended.
           enum: [false, unknown]
-        field: {description: The field that the problem is about, type: string}
-        index: {description: 'The element that the problem is about, counted from 0', type: integer}
-        id: {description: The id of the event that the problem is about, type: string}
-        line: {description: 'The line that the problem is about, counted from 1', type: integer}
-        partition: {description: The partition that the problem is about, type: integer}
+        field: {description: The field that caused the error, type: string}
+        index: {description: The zero-based index of the element that caused the error, type: integer}
+        id: {description: The id of the event that caused the error, type: string}
+        line: {description: The one-based number of the line that caused the error, type: integer}
+        partition: {description: The affected partition, type: integer}
         start_offset: {description: The offset of the oldest event of the partition, type: integer, format: int64}
-        end_offset: {description: The offset that the next event of the partition gets, type: integer, format: int64}
+        end_offset: {description: The offset of the next event to be appended to the partition, type: integer, format: int64}
         protocol: {description: The protocol of the group's members, type: string}
-        candidates: {description: The clusters of which the request must name one, type: array, items: {type: string}}
-        allow: {description: The methods that the path has, type: array, items: {type: string}}
-        reasons: {description: One sentence for each thing that is not ready, type: array, items: {type: string}}
-        retry_after_seconds: {description: The number of seconds after which the same request may succeed, type: integer}
-        count: {description: 'Lines and arrays: the number of events that are committed', type: integer, format: int64}
+        candidates: {description: The possible values for `cluster`, type: array, items: {type: string}}
+        allow: {description: The methods allowed for the path, type: array, items: {type: string}}
+        reasons: {description: One message per failed readiness check, type: array, items: {type: string}}
+        retry_after_seconds: {description: Seconds to wait before retrying, type: integer}
+        count: {description: 'For NDJSON and arrays: the number of committed events', type: integer, format: int64}
         partitions:
-          description: 'Lines and arrays: the committed events of each partition'
+          description: 'For NDJSON and arrays: the committed offset range of each partition'
           type: object
-          additionalProperties: {$ref: '#/components/schemas/Extent'}
+          additionalProperties: {$ref: '#/components/schemas/OffsetRange'}
 
     ClusterName: {type: string, pattern: '^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$'}
     TopicName:
-      description: Not `.` or `..`; a name that begins with `__` is internal, and its topic can only be read
+      description: Must not be `.` or `..`. Topics whose names start with `__` are internal and read-only.
       type: string
       pattern: '^[A-Za-z0-9._-]{1,249}$'
     Label: {type: string, minLength: 1, maxLength: 249}
     StartFrom:
-      description: '`earliest`, `latest`, milliseconds since 1970, a date, or a time with a zone such as `2026-01-31T12:00:00Z`'
+      description: '`earliest`, `latest`, milliseconds since the Unix epoch, a date, or a time with a zone such as `2026-01-31T12:00:00Z`'
       type: [string, integer]
       pattern: '^(earliest|latest|[0-9]{1,18}|[0-9]{4}-[0-9]{2}-[0-9]{2}([Tt ][0-9:.,]+([Zz]|[+ -][0-9:]{2,5}))?)$'
       examples: [earliest, latest, '1797613193783', '2026-01-31', '2026-01-31T12:00:00Z']
 
     Time:
-      description: Milliseconds since 1970, a date, or a time with a zone such as `2026-01-31T12:00:00Z`
+      description: Milliseconds since the Unix epoch, a date, or a time with a zone such as `2026-01-31T12:00:00Z`
       type: [string, integer]
       pattern: '^([0-9]{1,18}|[0-9]{4}-[0-9]{2}-[0-9]{2}([Tt ][0-9:.,]+([Zz]|[+ -][0-9:]{2,5}))?)$'
       examples: ['1797613193783', '2026-01-31', '2026-01-31T12:00:00Z']
@@ -3169,29 +3202,34 @@ components:
       properties:
         name: {$ref: '#/components/schemas/ClusterName'}
         num_brokers:
-          description: >-
-            With three brokers or more, each partition has three replicas, and one broker may be lost. One server has up to 9. On several
-            nodes, it is a multiple of three, and the most nodes that the cluster can use. More than three nodes default to two for each.
+          description: |
+            With three or more brokers, each partition has three replicas and tolerates the loss of one broker. A single node supports up to
+            9 brokers. In a multi-node deployment, the number must be a multiple of three, and limits how many nodes the cluster can use.
+            With more than three nodes, the default is two brokers per node.
           type: integer
           minimum: 1
           maximum: 99
           default: 3
         partitions:
-          description: The number of partitions of a topic that does not set it
+          description: The default partition count for new topics
           type: integer
           minimum: 1
           maximum: 1000
           default: 3
         retention_policies:
-          description: How many hours topics keep their events, if they do not set it; fractions are allowed, -1 means without limit
+          description: The default retention time for new topics, in hours. Fractions are allowed; -1 means unlimited.
           type: number
           minimum: -1
           maximum: 1000000
           default: 168
-        retention_hours: {description: Another name of `retention_policies`, type: number, minimum: -1, maximum: 1000000}
-        retention_ms: {description: The same in milliseconds, type: number, minimum: -1, maximum: 3600000000000}
+        retention_hours: {description: Alias of `retention_policies`, type: number, minimum: -1, maximum: 1000000}
+        retention_ms:
+          description: The retention time in milliseconds; -1 means unlimited
+          type: number
+          minimum: -1
+          maximum: 3600000000000
         log_directory:
-          description: The path under the data directory, 1 to 4 names with `/` between them; by default the name
+          description: 'A path relative to the data directory, with 1 to 4 components separated by `/`. Default: the cluster name.'
           type: string
         kafka_port: {$ref: '#/components/schemas/KafkaPort'}
 
@@ -3200,7 +3238,9 @@ components:
       additionalProperties: false
       properties:
         num_brokers:
-          description: A multiple of the present number. Each cell splits, so that the cluster can use more nodes. This cannot be undone.
+          description: |
+            A multiple of the current broker count. Each cell (a set of three brokers that replicate each other) is split, so that the
+            cluster can use more nodes. This cannot be undone.
           type: integer
           minimum: 1
           maximum: 99
@@ -3208,8 +3248,8 @@ components:
 
     KafkaPort:
       description: |
-        The first port for Kafka's clients. Broker 2 has the port after it, and so on. 0 stands for any free ports, and `null` for none. A
-        new cluster that says nothing gets the server's usual ports, unless another cluster has them.
+        The Kafka port of broker 1; the other brokers use consecutive ports. 0 selects free ports, and `null` disables the Kafka listeners.
+        If omitted, a new cluster uses the server's default ports, unless another cluster already does.
       type: [integer, 'null']
       minimum: 0
       maximum: 65535
@@ -3220,16 +3260,18 @@ components:
       properties:
         clusters: {type: array, items: {$ref: '#/components/schemas/Cluster'}}
         offline:
-          description: Clusters that are on disk, but are not served; left out if there are none
+          description: Clusters that exist on disk but are offline; omitted if there are none
           type: array
           items:
             type: object
             required: [log_directory, state, reason]
             properties:
               log_directory: {type: string}
-              name: {description: Left out if the server does not know it, type: string}
+              name: {description: Omitted if unknown, type: string}
               state:
-                description: '`deleting`: the deletion failed half-way, so repeat it. `unlisted`: perhaps a backup.'
+                description: |
+                  `deleting`: a deletion failed partway and should be retried. `unlisted`: the directory is not registered in this
+                  deployment, and may be a backup.
                 type: string
                 enum: [damaged, deleting, unlisted]
               reason: {type: string}
@@ -3256,26 +3298,27 @@ components:
         name: {type: string}
         num_brokers: {type: integer}
         replication_factor: {description: The number of replicas of each partition, type: integer}
-        tolerated_failures: {description: 'The number of brokers that may be lost; see `durability`', type: integer}
+        tolerated_failures: {description: The number of broker failures that the cluster tolerates; see `durability`, type: integer}
         durability:
-          description: Which failures the cluster survives, for a person. Brokers on one disk are lost together.
+          description: A human-readable description of the failures that the cluster survives. Brokers that share a disk fail together.
           type: string
           examples: ['survives a crash of the process, not the loss of the disk']
         log_directory: {type: string}
-        partitions: {description: The number of partitions of a topic that does not set it, type: integer}
-        retention_policies: {description: The same as `retention_hours`, type: number}
-        retention_hours: {description: How many hours topics keep their events; -1 means without limit, type: number}
-        retention_ms: {description: The same in milliseconds, type: integer, format: int64}
+        partitions: {description: The default partition count for new topics, type: integer}
+        retention_policies: {description: Alias of `retention_hours`, type: number}
+        retention_hours: {description: 'The default retention time for topics, in hours; -1 means unlimited', type: number}
+        retention_ms: {description: The retention time in milliseconds; -1 means unlimited, type: integer, format: int64}
         brokers: {type: array, items: {$ref: '#/components/schemas/Broker'}}
         kafka:
           description: |
-            Where Kafka's clients connect first, such as `127.0.0.1:9092`; or why they cannot, such as `port 9092 is in use`; or `null`
+            The Kafka bootstrap address, such as `127.0.0.1:9092`; the reason why it is unavailable, such as `port 9092 is in use`; or
+            `null`
           type: [string, 'null']
         created_at: {type: string, format: date-time}
         quarantined:
           description: |
-            Directories that were in a broker's place and are not its current directory. The server never deletes them by itself. Only in
-            the description of a single cluster.
+            Directories that were found at a broker's path but are not its current directory. The server never deletes them automatically.
+            Returned only when describing a single cluster.
           type: array
           items:
             type: object
@@ -3286,7 +3329,7 @@ components:
               size_bytes: {type: integer, format: int64}
               reason: {type: string, examples: [no-identity, older-copy, replaced, other-cluster, other-broker, group-2]}
         topics:
-          description: Only in the description of a single cluster
+          description: Returned only when describing a single cluster
           type: array
           items:
             type: object
@@ -3302,18 +3345,18 @@ components:
         id: {type: integer}
         host: {type: string}
         port: {type: integer}
-        kafka_port: {description: 'The port that Kafka''s clients are told, if it is open', type: integer}
+        kafka_port: {description: 'The port advertised to Kafka clients, if the listener is open', type: integer}
         state: {$ref: '#/components/schemas/BrokerState'}
         directory: {type: string}
-        reason: {description: Why the broker has failed, or what it waits for, type: string}
+        reason: {description: 'Why the broker failed, or what it is waiting for', type: string}
 
     BrokerState:
       description: |
-        - `running`: the broker takes part in the cluster.
-        - `stopped`: somebody stopped it.
-        - `waiting`: the server starts it as soon as the resource in `reason` is available.
-        - `failed`: `reason` says why.
-        - `unreachable`: its node does not answer.
+        - `running`: the broker is participating in the cluster.
+        - `stopped`: an operator stopped it.
+        - `waiting`: it starts as soon as the resource named in `reason` is available.
+        - `failed`: see `reason`.
+        - `unreachable`: its node is not responding.
       type: string
       enum: [running, stopped, waiting, failed, unreachable]
 
@@ -3327,12 +3370,12 @@ components:
             type: object
             required: [id, url, state, leading, asked, voter, draining, zone, brokers]
             properties:
-              id: {description: The number of the node, type: integer}
-              url: {description: Where clients reach the node; empty while it does not answer, type: string}
+              id: {description: The node id, type: integer}
+              url: {description: The node's client URL; empty while the node is unreachable, type: string}
               state: {type: string, enum: [up, unreachable]}
-              leading: {description: Whether this node leads the deployment, type: boolean}
-              asked: {description: Whether this is the node that answers this request, type: boolean}
-              voter: {description: Whether it is one of the three nodes that agree on clusters and nodes, type: boolean}
+              leading: {description: Whether this node is the controller, type: boolean}
+              asked: {description: Whether this node served the request, type: boolean}
+              voter: {description: Whether this node is one of the three voters of the controller quorum, type: boolean}
               draining: {type: boolean}
               zone: {type: string}
               brokers:
@@ -3344,7 +3387,7 @@ components:
                     cluster: {type: string}
                     id: {type: integer}
                     size_bytes: {type: integer}
-                    in_sync: {description: Whether the broker runs and has everything, type: boolean}
+                    in_sync: {description: Whether the broker is running and all its replicas are in sync, type: boolean}
         moves:
           type: array
           items:
@@ -3355,7 +3398,10 @@ components:
               broker: {type: integer}
               from: {type: integer}
               to: {type: integer}
-              step: {description: The broker runs while it is copied; it stands still for the rest, type: string, enum: [copying, handing]}
+              step:
+                description: 'The reassignment phase. The broker keeps running during `copying`, and is stopped during the final handover (`handing`).'
+                type: string
+                enum: [copying, handing]
               percent: {type: integer}
 
     BrokerChange:
@@ -3370,9 +3416,9 @@ components:
       required: [cluster, equal, complete, partitions]
       properties:
         cluster: {type: string}
-        equal: {description: Whether the compared data is the same on all replicas and undamaged, type: boolean}
-        complete: {description: Whether the check looked at every replica of every partition, type: boolean}
-        cursor: {description: Where to continue, if the time was over before the end, type: string}
+        equal: {description: Whether the compared data is intact and identical on all replicas, type: boolean}
+        complete: {description: Whether every replica of every partition was checked, type: boolean}
+        cursor: {description: 'The position to resume from, if the check timed out', type: string}
         partitions:
           type: array
           items:
@@ -3395,13 +3441,13 @@ components:
               brokers: {description: The brokers whose replicas were compared, type: array, items: {type: integer}}
               missing: {description: The brokers whose replica could not be checked, type: array, items: {type: integer}}
               start_offset: {type: integer, format: int64}
-              end_offset: {description: The end of the range that all replicas had, exclusive, type: integer, format: int64}
+              end_offset: {description: 'The end of the range common to all replicas, exclusive', type: integer, format: int64}
               compared_offsets: {type: integer, format: int64}
               compared_bytes: {type: integer, format: int64}
               equal: {type: boolean}
-              differing: {description: The brokers whose bytes differ from those of most, type: array, items: {type: integer}}
+              differing: {description: The brokers whose data differs from the majority, type: array, items: {type: integer}}
               damaged:
-                description: Bytes that are not a whole record batch
+                description: Byte ranges that are not intact record batches
                 type: array
                 items:
                   type: object
@@ -3412,7 +3458,7 @@ components:
                     position_bytes: {type: integer, format: int64}
                     length_bytes: {type: integer, format: int64}
                     start_offset: {type: integer, format: int64}
-                    next_offset: {description: The end of the damage, exclusive, type: integer, format: int64}
+                    next_offset: {description: 'The end of the corrupt range, exclusive', type: integer, format: int64}
 
     NewTopic:
       type: object
@@ -3420,24 +3466,29 @@ components:
       required: [name]
       properties:
         name: {$ref: '#/components/schemas/TopicName'}
-        cluster: {description: The only cluster by default, type: string}
-        partitions: {description: By default the cluster's, type: integer, minimum: 1, maximum: 1000}
+        cluster: {description: Optional if there is only one cluster, type: string}
+        partitions: {description: "Default: the cluster's `partitions` setting", type: integer, minimum: 1, maximum: 1000}
         retention_policies:
           description: |
-            How many hours events stay after they were appended. Fractions are allowed; -1 means without limit. By default the cluster's.
+            The retention time in hours, measured from the append. Fractions are allowed; -1 means unlimited. Default: the cluster's
+            setting.
           type: number
           minimum: -1
           maximum: 1000000
-        retention_hours: {description: Another name of `retention_policies`, type: number, minimum: -1, maximum: 1000000}
-        retention_ms: {description: The same in milliseconds, type: number, minimum: -1, maximum: 3600000000000}
+        retention_hours: {description: Alias of `retention_policies`, type: number, minimum: -1, maximum: 1000000}
+        retention_ms:
+          description: The retention time in milliseconds; -1 means unlimited
+          type: number
+          minimum: -1
+          maximum: 3600000000000
         retention_bytes:
-          description: How many bytes of each partition stay; -1 means all
+          description: The retention size per partition, in bytes; -1 means unlimited
           type: integer
           format: int64
           minimum: -1
           default: -1
         segment_bytes:
-          description: How large a segment file grows before the next file begins
+          description: The size in bytes at which a new segment file is started
           type: integer
           minimum: 1024
           maximum: 1073741824
@@ -3445,13 +3496,13 @@ components:
         compression: {$ref: '#/components/schemas/Compression', default: gzip}
         cleanup_policy:
           description: |
-            `delete` removes events beyond the retention time or size. `compact` keeps the last event of each key instead.
-            `compact,delete` does both.
+            `delete` removes events that exceed the retention time or size. `compact` retains the latest event of each key. `compact,delete`
+            does both.
           type: string
           enum: [delete, compact, 'compact,delete', 'delete,compact']
           default: delete
         max_record_bytes:
-          description: The largest key, value and headers of an event together
+          description: Maximum combined size of an event's key, value and headers, in bytes
           type: integer
           minimum: 1
           maximum: 3145728
@@ -3462,29 +3513,45 @@ components:
       type: object
       additionalProperties: false
       properties:
-        cluster: {description: The only cluster that has the topic by default, type: string}
-        partitions: {description: At least as many as there are, type: integer, minimum: 1, maximum: 1000}
-        retention_policies: {description: How many hours events stay; -1 means without limit, type: number, minimum: -1, maximum: 1000000}
-        retention_hours: {description: Another name of `retention_policies`, type: number, minimum: -1, maximum: 1000000}
-        retention_ms: {description: The same in milliseconds, type: number, minimum: -1, maximum: 3600000000000}
-        retention_bytes: {description: How many bytes of each partition stay; -1 means all, type: integer, format: int64, minimum: -1}
+        cluster: {description: Optional if only one cluster has the topic, type: string}
+        partitions:
+          description: 'The new partition count, which cannot be lower than the current one'
+          type: integer
+          minimum: 1
+          maximum: 1000
+        retention_policies: {description: The retention time in hours; -1 means unlimited, type: number, minimum: -1, maximum: 1000000}
+        retention_hours: {description: Alias of `retention_policies`, type: number, minimum: -1, maximum: 1000000}
+        retention_ms:
+          description: The retention time in milliseconds; -1 means unlimited
+          type: number
+          minimum: -1
+          maximum: 3600000000000
+        retention_bytes:
+          description: 'The retention size per partition, in bytes; -1 means unlimited'
+          type: integer
+          format: int64
+          minimum: -1
         segment_bytes:
-          description: How large a segment file grows before the next file begins
+          description: The size in bytes at which a new segment file is started
           type: integer
           minimum: 1024
           maximum: 1073741824
         compression: {$ref: '#/components/schemas/Compression'}
         cleanup_policy:
-          description: See `NewTopic`. It can be changed in both directions
+          description: See `NewTopic`. Compaction can be both enabled and disabled.
           type: string
           enum: [delete, compact, 'compact,delete', 'delete,compact']
-        max_record_bytes: {description: 'The largest key, value and headers of an event together', type: integer, minimum: 1, maximum: 3145728}
+        max_record_bytes:
+          description: "Maximum combined size of an event's key, value and headers, in bytes"
+          type: integer
+          minimum: 1
+          maximum: 3145728
         timestamp_type: {$ref: '#/components/schemas/TimestampType'}
 
     Compression: {type: string, enum: [none, gzip, snappy, lz4, zstd]}
 
     TimestampType:
-      description: With `create_time`, an event keeps its own `timestamp`. With `log_append_time`, it gets the time at which it is appended
+      description: "`create_time` keeps the producer's `timestamp`. `log_append_time` replaces it with the time of the append."
       type: string
       enum: [create_time, log_append_time]
 
@@ -3511,12 +3578,12 @@ components:
         topic_id: {type: string, format: uuid}
         name: {type: string}
         cluster: {type: string}
-        internal: {description: Whether the topic is the system's own, type: boolean}
+        internal: {description: Whether this is an internal topic, type: boolean}
         num_partitions: {type: integer}
-        retention_policies: {description: The same as `retention_hours`, type: number}
-        retention_hours: {description: -1 means without limit, type: number}
+        retention_policies: {description: Alias of `retention_hours`, type: number}
+        retention_hours: {description: The retention time; -1 means unlimited, type: number}
         retention_ms: {type: integer, format: int64}
-        retention_bytes: {description: -1 means all, type: integer, format: int64}
+        retention_bytes: {description: 'The retention size per partition, in bytes; -1 means unlimited', type: integer, format: int64}
         segment_bytes: {type: integer, format: int64}
         compression: {$ref: '#/components/schemas/Compression'}
         cleanup_policy: {type: string, enum: [delete, compact, 'compact,delete']}
@@ -3544,37 +3611,46 @@ components:
         name: {type: string}
         cluster: {type: string}
         topic_id: {type: string, format: uuid}
-        internal: {description: Whether the topic is the system's own, type: boolean}
+        internal: {description: Whether this is an internal topic, type: boolean}
         num_partitions: {type: integer}
-        events: {description: 'The offsets from the oldest event to the end; `null` while they are not known', type: [integer, 'null'], format: int64}
-        size_bytes: {description: 'The size of one replica of each partition; `null` while it is not known', type: [integer, 'null'], format: int64}
-        lag: {description: 'The events that the slowest group has not committed. Groups without active members count only if there are no others. `null` if no group reads the topic, or if it is not known', type: [integer, 'null'], format: int64}
+        events:
+          description: 'End offset minus start offset, summed over all partitions; `null` if unknown'
+          type: [integer, 'null']
+          format: int64
+        size_bytes:
+          description: 'The size in bytes, counting one replica per partition; `null` if unknown'
+          type: [integer, 'null']
+          format: int64
+        lag:
+          description: 'The lag of the slowest consumer group, in events. Inactive groups are considered only if there is no active group. `null` if unknown, or if no group consumes the topic.'
+          type: [integer, 'null']
+          format: int64
         cleanup_policy: {type: string, enum: [delete, compact, 'compact,delete']}
-        retention_ms: {description: -1 means without limit, type: integer, format: int64}
-        published_per_second: {description: 'In the last ten seconds; `null` if that was not measured', type: [number, 'null']}
-        read_per_second: {description: 'In the last ten seconds; `null` if that was not measured', type: [number, 'null']}
+        retention_ms: {description: The retention time; -1 means unlimited, type: integer, format: int64}
+        published_per_second: {description: Events per second over the last ten seconds; `null` if not measured, type: [number, 'null']}
+        read_per_second: {description: Events per second over the last ten seconds; `null` if not measured, type: [number, 'null']}
 
     TrafficHistory:
       type: object
       required: [interval_ms, until, published_events, published_bytes, read_events, read_bytes]
       properties:
         interval_ms: {type: integer}
-        until: {description: The end of the last interval, type: integer, format: int64}
-        published_events: {$ref: '#/components/schemas/HistoryNumbers'}
-        published_bytes: {$ref: '#/components/schemas/HistoryNumbers'}
-        read_events: {$ref: '#/components/schemas/HistoryNumbers'}
-        read_bytes: {$ref: '#/components/schemas/HistoryNumbers'}
+        until: {description: 'End of the last interval, in milliseconds since the Unix epoch', type: integer, format: int64}
+        published_events: {$ref: '#/components/schemas/TimeSeries'}
+        published_bytes: {$ref: '#/components/schemas/TimeSeries'}
+        read_events: {$ref: '#/components/schemas/TimeSeries'}
+        read_bytes: {$ref: '#/components/schemas/TimeSeries'}
 
     LagHistory:
       type: object
       required: [interval_ms, until, lag]
       properties:
         interval_ms: {type: integer}
-        until: {description: The end of the last interval, type: integer, format: int64}
-        lag: {$ref: '#/components/schemas/HistoryNumbers'}
+        until: {description: 'End of the last interval, in milliseconds since the Unix epoch', type: integer, format: int64}
+        lag: {$ref: '#/components/schemas/TimeSeries'}
 
-    HistoryNumbers:
-      description: A number for each interval, the oldest first; `null` where it is not known
+    TimeSeries:
+      description: One sample per interval, oldest first; `null` if not measured
       type: array
       items: {type: [integer, 'null'], format: int64}
 
@@ -3583,17 +3659,19 @@ components:
       required: [partition, leader, replicas, start_offset, end_offset]
       properties:
         partition: {type: integer}
-        leader: {description: The id of the leader's broker; `null` while there is no leader, type: [integer, 'null']}
+        leader: {description: The broker id of the leader; `null` if there is no leader, type: [integer, 'null']}
         replicas: {description: The ids of the brokers that have a replica, type: array, items: {type: integer}}
         start_offset: {description: The offset of the oldest event, type: integer, format: int64}
-        end_offset: {description: The offset that the next event gets, type: integer, format: int64}
-        stable_offset: {description: 'Where readers wait for an open transaction. Only `GET /topic/{name}` says it.', type: integer}
+        end_offset: {description: The offset of the next event to be appended, type: integer, format: int64}
+        stable_offset:
+          description: 'The last stable offset (LSO), at which an open transaction blocks readers. Returned only by `GET /topic/{name}`.'
+          type: integer
         waits_for:
-          description: That transaction
+          description: The open transaction that holds back the last stable offset
           type: object
           properties: {transactional_id: {type: string}, since: {type: string, format: date-time}}
         replica_details:
-          description: Only in the description of a topic
+          description: Returned only when describing a topic
           type: array
           items:
             type: object
@@ -3611,50 +3689,76 @@ components:
       additionalProperties: false
       properties:
         id: {$ref: '#/components/schemas/EventId'}
-        key: {description: Events of one key are in one partition, in their order, type: string}
-        key_base64: {description: 'Instead of `key`: any bytes', type: string, contentEncoding: base64}
-        value: {description: 'Any JSON, stored as it was written'}
-        value_text: {description: 'Instead of `value`: text that is not JSON', type: string}
-        value_base64: {description: 'Instead of `value`: any bytes', type: string, contentEncoding: base64}
+        key: {description: 'Events with the same key go to the same partition, which preserves their order', type: string}
+        key_base64: {description: 'Alternative to `key`: Base64-encoded bytes', type: string, contentEncoding: base64}
+        value: {description: 'Any JSON value, stored verbatim'}
+        value_text: {description: 'Alternative to `value`: non-JSON text', type: string}
+        value_base64: {description: 'Alternative to `value`: Base64-encoded bytes', type: string, contentEncoding: base64}
         headers: {type: object, additionalProperties: {type: string}}
         header_list:
-          description: 'Instead of `headers`: for repeated names and other bytes'
+          description: Alternative to `headers` that supports duplicate names and binary values
           type: array
           items: {$ref: '#/components/schemas/Header'}
-        timestamp: {description: 'Milliseconds since 1970, by default the time of the request', type: integer, format: int64, minimum: 0}
-        delay_ms: {description: The time for which queues hold the event back, type: integer, format: int64, minimum: 0, maximum: 2592000000}
-        partition: {description: By default the key decides, type: integer, minimum: 0, maximum: 1000000}
-
-    NewEvents:
-      description: One event, or a list of `events`. The fields of an event cannot stand beside `events`.
-      type: object
-      additionalProperties: false
-      properties:
-        topic: {description: Required here unless it is in the query, $ref: '#/components/schemas/TopicName'}
-        cluster: {description: The only cluster that has the topic by default, type: string}
-        timeout_ms: {description: The longest time to wait for the commit, type: integer, minimum: 1, maximum: 60000, default: 10000}
-        producer_id: {description: The id of a registered producer. It needs a `sequence`., type: integer, format: int64, minimum: 1}
-        sequence:
-          description: The number of this request. A repeated request has the same number.
+        timestamp:
+          description: 'Milliseconds since the Unix epoch. Default: the time of the request.'
           type: integer
           format: int64
           minimum: 0
-        results: {description: 'For `events`: what the answer reports on', type: string, enum: [events, partitions]}
+        delay_ms:
+          description: 'The delay before queues deliver the event, in milliseconds. Consumer groups and streams receive it immediately.'
+          type: integer
+          format: int64
+          minimum: 0
+          maximum: 2592000000
+        partition: {description: 'Default: chosen by key', type: integer, minimum: 0, maximum: 1000000}
+
+    NewEvents:
+      description: Either the fields of one event or a list of `events`, but not both
+      type: object
+      additionalProperties: false
+      properties:
+        topic: {description: Required unless it is in the query, $ref: '#/components/schemas/TopicName'}
+        cluster: {description: Optional if only one cluster has the topic, type: string}
+        timeout_ms:
+          description: 'Maximum time to wait for the commit, in milliseconds'
+          type: integer
+          minimum: 1
+          maximum: 60000
+          default: 10000
+        producer_id: {description: The id of a registered producer. Requires `sequence`., type: integer, format: int64, minimum: 1}
+        sequence:
+          description: The sequence number of this request. A retry reuses it.
+          type: integer
+          format: int64
+          minimum: 0
+        results:
+          description: 'With `events`: whether results are reported per event or per partition. Default: `events`.'
+          type: string
+          enum: [events, partitions]
         events: {type: array, minItems: 1, maxItems: 100000, items: {$ref: '#/components/schemas/NewEvent'}}
         id: {$ref: '#/components/schemas/EventId'}
-        key: {description: Events of one key are in one partition, in their order, type: string}
-        key_base64: {description: 'Instead of `key`: any bytes', type: string, contentEncoding: base64}
-        value: {description: 'Any JSON, stored as it was written'}
-        value_text: {description: 'Instead of `value`: text that is not JSON', type: string}
-        value_base64: {description: 'Instead of `value`: any bytes', type: string, contentEncoding: base64}
+        key: {description: 'Events with the same key go to the same partition, which preserves their order', type: string}
+        key_base64: {description: 'Alternative to `key`: Base64-encoded bytes', type: string, contentEncoding: base64}
+        value: {description: 'Any JSON value, stored verbatim'}
+        value_text: {description: 'Alternative to `value`: non-JSON text', type: string}
+        value_base64: {description: 'Alternative to `value`: Base64-encoded bytes', type: string, contentEncoding: base64}
         headers: {type: object, additionalProperties: {type: string}}
         header_list:
-          description: 'Instead of `headers`: for repeated names and other bytes'
+          description: Alternative to `headers` that supports duplicate names and binary values
           type: array
           items: {$ref: '#/components/schemas/Header'}
-        timestamp: {description: 'Milliseconds since 1970, by default the time of the request', type: integer, format: int64, minimum: 0}
-        delay_ms: {description: The time for which queues hold the event back, type: integer, format: int64, minimum: 0, maximum: 2592000000}
-        partition: {description: By default the key decides, type: integer, minimum: 0, maximum: 1000000}
+        timestamp:
+          description: 'Milliseconds since the Unix epoch. Default: the time of the request.'
+          type: integer
+          format: int64
+          minimum: 0
+        delay_ms:
+          description: 'The delay before queues deliver the event, in milliseconds. Consumer groups and streams receive it immediately.'
+          type: integer
+          format: int64
+          minimum: 0
+          maximum: 2592000000
+        partition: {description: 'Default: chosen by key', type: integer, minimum: 0, maximum: 1000000}
 
     Header:
       type: object
@@ -3663,9 +3767,9 @@ components:
       properties:
         name: {type: string}
         value: {type: [string, 'null']}
-        value_base64: {description: 'Instead of `value`: any bytes', type: string, contentEncoding: base64}
+        value_base64: {description: 'Alternative to `value`: Base64-encoded bytes', type: string, contentEncoding: base64}
 
-    Published:
+    PublishResponse:
       anyOf:
         - {$ref: '#/components/schemas/PublishedEvent'}
         - {$ref: '#/components/schemas/PublishedEvents'}
@@ -3691,7 +3795,7 @@ components:
         committed: {description: Whether all events are committed, type: boolean}
         id_window_ms: {$ref: '#/components/schemas/IdWindow'}
         events:
-          description: An entry for each event, in the order of the request
+          description: One result per event, in request order
           type: array
           items:
             type: object
@@ -3708,10 +3812,10 @@ components:
         topic: {type: string}
         committed: {description: Whether all events are committed, type: boolean}
         count: {description: The number of committed events, type: integer, format: int64}
-        repeated: {description: 'With ids: how many of them were there before', type: integer, format: int64}
+        repeated: {description: 'With ids: the number of events that were duplicates', type: integer, format: int64}
         id_window_ms: {$ref: '#/components/schemas/IdWindow'}
         partitions:
-          description: The events by the number of their partition
+          description: The results, keyed by partition number
           type: object
           additionalProperties:
             type: object
@@ -3722,32 +3826,32 @@ components:
               error: {$ref: '#/components/schemas/PublishError'}
 
     PublishError:
-      description: Why events of a partition are not committed although others are
+      description: The error for one partition of a partially successful request
       type: object
       required: [code, retriable, appended]
       properties:
         code: {type: string}
         retriable: {type: boolean}
         appended: {enum: [false, unknown]}
-        id: {description: 'With `id_reused`: the id that is to blame. The other events may be sent again.', type: string}
+        id: {description: 'With `id_reused`: the conflicting id. The other events can be retried.', type: string}
 
     EventId:
       description: |
-        The name by which a repetition is recognized, such as the number of an order: up to 256 bytes. It counts within its partition, and
-        chooses the partition of an event without a key. So a repetition may not be recognized after a topic got more partitions. Readers
-        see the id as the header `ottla-id`.
+        A deduplication id of up to 256 bytes, such as an order number. Deduplication is per partition, and the id selects the partition of
+        an event without a key. A duplicate may therefore go undetected after partitions are added. Consumers receive the id in the header
+        `ottla-id`.
       type: string
       minLength: 1
       maxLength: 256
 
-    Repeated: {description: 'Present if the event was there before, as its id has shown', type: boolean}
+    Repeated: {description: Present if the event was detected as a duplicate by its id, type: boolean}
 
     IdWindow:
-      description: 'With ids: how far back the partitions remember all ids now. That is 24 hours, or less if the memory for ids is full.'
+      description: 'With ids: the current deduplication window in milliseconds. It is 24 hours, or less if the id cache is full.'
       type: integer
       format: int64
 
-    Extent:
+    OffsetRange:
       type: object
       required: [first, last, count]
       properties:
@@ -3762,24 +3866,24 @@ components:
         topic: {type: string}
         partition: {type: integer}
         offset: {type: integer, format: int64}
-        timestamp: {description: Milliseconds since 1970, type: integer, format: int64}
-        delivery: {description: 'In a queue: how often the event was given', type: integer}
-        lease: {description: 'For a worker: the lease of this event alone', type: string}
-        reason: {description: 'For a dead letter: why it died', type: string}
-        expires_at: {description: 'For a dead letter: about when retention may remove it', type: [string, 'null']}
+        timestamp: {description: Milliseconds since the Unix epoch, type: integer, format: int64}
+        delivery: {description: 'In a queue: the delivery count', type: integer}
+        lease: {description: 'In a queue: the lease for this individual event', type: string}
+        reason: {description: 'For a dead letter: why it was dead-lettered', type: string}
+        expires_at: {description: 'For a dead letter: the approximate time from which retention may delete it', type: [string, 'null']}
         key: {description: '`null` if the event has no key', type: [string, 'null']}
-        key_base64: {description: 'Instead of `key`: bytes that are not UTF-8', type: string, contentEncoding: base64}
+        key_base64: {description: Replaces `key` if the key is not valid UTF-8, type: string, contentEncoding: base64}
         value: {description: 'Any JSON; `null` for a tombstone'}
-        value_text: {description: 'Instead of `value`, with `text=true`: text that is not JSON', type: string}
-        value_base64: {description: 'Instead of `value`: bytes that are not JSON', type: string, contentEncoding: base64}
+        value_text: {description: 'With `text=true`: replaces `value` if the value is non-JSON text', type: string}
+        value_base64: {description: Replaces `value` if the value is not JSON, type: string, contentEncoding: base64}
         headers: {type: object, additionalProperties: {type: string}}
         header_list:
-          description: 'Instead of `headers`: for repeated names and other bytes'
+          description: Alternative to `headers` that supports duplicate names and binary values
           type: array
           items: {$ref: '#/components/schemas/Header'}
 
     Events:
-      description: A partition's events, or a consumer's
+      description: The result of a partition read or a consumer poll
       anyOf:
         - {$ref: '#/components/schemas/PartitionEvents'}
         - {$ref: '#/components/schemas/ConsumerEvents'}
@@ -3791,16 +3895,16 @@ components:
         topic: {type: string}
         partition: {type: integer}
         events: {type: array, items: {$ref: '#/components/schemas/Event'}}
-        next_offset: {description: Continue here; offsets may have gaps, type: integer, format: int64}
-        end_offset: {description: The offset that the next event of the partition gets, type: integer, format: int64}
+        next_offset: {description: The next offset to read. Offsets may have gaps., type: integer, format: int64}
+        end_offset: {description: The offset of the next event to be appended to the partition, type: integer, format: int64}
         topic_id: {type: string, format: uuid}
         beyond_end:
           description: |
-            `true` if the offset lies beyond the end, else left out. Such an offset belongs to another topic, or to a state that was lost:
-            start over, or events are skipped.
+            Present and `true` if the offset is past the end of the partition. Such an offset belongs to a different topic, or to data that
+            was lost. Reset the position, or events will be skipped.
           type: boolean
         leader:
-          description: '`false` if the server could not ask a leader, so that newer events may be missing; else left out'
+          description: Present and `false` if no leader was reachable, so recent events may be missing
           type: boolean
 
     ConsumerEvents:
@@ -3809,27 +3913,32 @@ components:
       properties:
         consumer_id: {type: integer, format: int64}
         group: {type: string}
-        generation: {description: It grows with each new assignment of the group, type: integer}
-        assignment: {description: The partitions that the consumer owns, type: array, items: {$ref: '#/components/schemas/TopicPartition'}}
+        generation: {description: 'The group generation, which increases with each rebalance', type: integer}
+        assignment:
+          description: The partitions assigned to the consumer
+          type: array
+          items: {$ref: '#/components/schemas/TopicPartition'}
         revoking:
-          description: The partitions that will move to another member. They give no further events. Commit them before the next poll.
+          description: |
+            Partitions that are being reassigned to another member. No more of their events are delivered. Commit their offsets before the
+            next poll.
           type: array
           items: {$ref: '#/components/schemas/TopicPartition'}
         events: {type: array, items: {$ref: '#/components/schemas/Event'}}
-        cursor: {description: Continue here, type: string}
+        cursor: {description: The cursor for the next request, type: string}
         skipped: {$ref: '#/components/schemas/Skipped'}
 
-    FoundEvents:
+    SearchResponse:
       type: object
       required: [topic, events, scanned_events, remaining_events]
       properties:
         topic: {type: string}
-        events: {description: The newest first; perhaps none, type: array, items: {$ref: '#/components/schemas/Event'}}
-        scanned_events: {description: About the number of events that this request searched, type: integer, format: int64}
-        remaining_events: {description: About the number of events that are still to be searched, type: integer, format: int64}
-        cursor: {description: Go on here; left out if everything was searched, type: string}
+        events: {description: 'The matches, newest first; may be empty', type: array, items: {$ref: '#/components/schemas/Event'}}
+        scanned_events: {description: Approximate number of events scanned by this request, type: integer, format: int64}
+        remaining_events: {description: Approximate number of events left to scan, type: integer, format: int64}
+        cursor: {description: The cursor for the next request; omitted when the search is complete, type: string}
         damaged:
-          description: The offsets that could not be searched, as their bytes are damaged on all replicas; else left out
+          description: Offset ranges that were skipped because they are corrupt on all replicas; omitted if there are none
           type: array
           items:
             type: object
@@ -3837,19 +3946,19 @@ components:
             properties:
               partition: {type: integer}
               from: {type: integer, format: int64}
-              to: {description: The offset behind the last of them, type: integer, format: int64}
+              to: {description: 'The end of the range, exclusive', type: integer, format: int64}
         leader:
-          description: '`false` if the server could not ask a leader, so that newer events may be missing; else left out'
+          description: Present and `false` if no leader was reachable, so recent events may be missing
           type: boolean
 
     Line:
-      description: A line of an answer in `application/x-ndjson`. Most are an `Event`; every other line has one of these fields.
+      description: 'One line of an `application/x-ndjson` response: an `Event`, or a control line with one of these fields'
       anyOf:
         - {$ref: '#/components/schemas/Event'}
         - type: object
           minProperties: 1
           properties:
-            cursor: {description: 'With `cursors=true`: where to continue after the lines before this one', type: string}
+            cursor: {description: 'With `cursors=true`: the position after the preceding lines', type: string}
             skipped: {$ref: '#/components/schemas/Skipped'}
             beyond_end:
               description: The requested offset is beyond the end of the partition
@@ -3860,7 +3969,7 @@ components:
                 partition: {type: integer}
                 offset: {type: integer, format: int64}
                 end_offset: {type: integer, format: int64}
-            error: {description: The reason why the stream ends here, $ref: '#/components/schemas/Problem'}
+            error: {description: The error that terminated the stream, $ref: '#/components/schemas/Problem'}
 
     Skipped:
       description: Offsets that were deleted before the consumer could read them
@@ -3873,7 +3982,7 @@ components:
           partition: {type: integer}
           from: {type: integer, format: int64}
           to:
-            description: Reading continues here. If it is lower than `from`, the partition was recovered without its end.
+            description: The offset at which reading resumes. If it is lower than `from`, the end of the partition was lost in a recovery.
             type: integer
             format: int64
 
@@ -3898,20 +4007,24 @@ components:
       required: [topics]
       properties:
         topics: {type: array, minItems: 1, maxItems: 100, uniqueItems: true, items: {type: string}}
-        cluster: {description: The only cluster that has the first topic by default, type: string}
-        group: {description: 'By default the consumer is alone, in the group `consumer-<id>`', $ref: '#/components/schemas/Label'}
+        cluster: {description: Optional if only one cluster has the first topic, type: string}
+        group: {description: 'Default: a private group, `consumer-<id>`', $ref: '#/components/schemas/Label'}
         from:
-          description: Where to begin in partitions without a commit of the group
+          description: The start position in partitions for which the group has no committed offset
           $ref: '#/components/schemas/StartFrom'
           default: earliest
         session_timeout_ms:
-          description: A consumer that is silent for longer loses its partitions to the other members
+          description: Milliseconds of inactivity after which the consumer's partitions are reassigned to other members
           type: integer
           minimum: 1000
           maximum: 3600000
           default: 45000
-        client_id: {description: 'A name by which people recognize the consumer, such as its host', type: string, minLength: 1, maxLength: 249}
-        auto_commit: {description: Whether each poll commits the events of the answers before it, type: boolean, default: true}
+        client_id:
+          description: 'A human-readable name for the consumer, such as its host name'
+          type: string
+          minLength: 1
+          maxLength: 249
+        auto_commit: {description: Whether each poll commits the events of previous responses, type: boolean, default: true}
 
     Membership:
       type: object
@@ -3920,9 +4033,12 @@ components:
         consumer_id: {type: integer, format: int64}
         group: {type: string}
         generation: {type: integer}
-        assignment: {description: The partitions that the consumer owns, type: array, items: {$ref: '#/components/schemas/TopicPartition'}}
+        assignment:
+          description: The partitions assigned to the consumer
+          type: array
+          items: {$ref: '#/components/schemas/TopicPartition'}
         revoking:
-          description: The partitions that will move to another member
+          description: Partitions that are being reassigned to another member
           type: array
           items: {$ref: '#/components/schemas/TopicPartition'}
       examples:
@@ -3948,7 +4064,7 @@ components:
         group: {type: string}
         cluster: {type: string}
         topics: {type: array, items: {type: string}}
-        from: {description: '`earliest`, `latest` or milliseconds since 1970', type: [string, integer, 'null'], format: int64}
+        from: {description: '`earliest`, `latest` or milliseconds since the Unix epoch', type: [string, integer, 'null'], format: int64}
         session_timeout_ms: {type: [integer, 'null'], format: int64}
         auto_commit: {type: [boolean, 'null']}
         active: {description: Whether the consumer's session is alive, type: boolean}
@@ -3972,24 +4088,24 @@ components:
         - topics
         - num_partitions
       properties:
-        member_id: {description: The consumer's name in its group, type: string}
-        consumer_id: {description: '`null` if the consumer uses one of Kafka''s clients', type: [integer, 'null'], format: int64}
+        member_id: {description: The consumer's id within its group, type: string}
+        consumer_id: {description: '`null` for a Kafka client', type: [integer, 'null'], format: int64}
         group: {type: string}
         cluster: {type: string}
-        protocol: {description: '`ottla` over HTTP; `classic` or `consumer` with Kafka''s clients', type: string}
-        client_id: {description: 'The name that the client gave itself; `null` if it gave none', type: [string, 'null']}
-        address: {description: 'The IP address from which the client joined; `null` if it is not known', type: [string, 'null']}
+        protocol: {description: '`ottla` for HTTP; `classic` or `consumer` for Kafka clients', type: string}
+        client_id: {description: 'The name supplied by the client, or `null`', type: [string, 'null']}
+        address: {description: The IP address from which the client joined; `null` if unknown, type: [string, 'null']}
         active: {description: Whether the consumer's session is alive, type: boolean}
         last_seen_at: {description: The time of the consumer's last request, type: string, format: date-time}
         topics: {type: array, items: {type: string}}
-        num_partitions: {description: The number of partitions that the consumer reads, type: integer}
+        num_partitions: {description: The number of assigned partitions, type: integer}
 
     Commit:
       type: object
       additionalProperties: false
       properties:
         consumer_id: {type: integer, format: int64, minimum: 1}
-        cursor: {description: The `cursor` of an answer, or the `id` of a server-sent event, type: string}
+        cursor: {description: 'The `cursor` of a response, or the `id` of a server-sent event', type: string}
         offsets:
           type: array
           minItems: 1
@@ -3998,10 +4114,10 @@ components:
             additionalProperties: false
             required: [partition, offset]
             properties:
-              topic: {description: May be left out if there is only one topic, type: string}
+              topic: {description: Optional if there is only one topic, type: string}
               partition: {type: integer, minimum: 0, maximum: 1000000}
-              offset: {description: The offset of the next event, type: integer, format: int64, minimum: 0}
-              metadata: {description: 'A note of your own, up to 4096 bytes', type: string, maxLength: 4096}
+              offset: {description: The offset of the next event to read, type: integer, format: int64, minimum: 0}
+              metadata: {description: 'Application-defined metadata, up to 4096 bytes', type: string, maxLength: 4096}
         group: {type: string}
         topic: {type: string}
         to: {$ref: '#/components/schemas/StartFrom'}
@@ -4013,17 +4129,20 @@ components:
       properties:
         topic: {type: string}
         partition: {type: integer}
-        position: {description: 'The next offset to deliver; `null` if it is not known', type: [integer, 'null'], format: int64}
+        position: {description: The next offset to deliver; `null` if unknown, type: [integer, 'null'], format: int64}
         committed: {description: 'The committed offset; `null` if there is none', type: [integer, 'null'], format: int64}
-        end_offset: {description: The offset that the next event of the partition gets, type: integer, format: int64}
-        lag: {description: The number of offsets between the commit and the end, type: integer, format: int64}
-        lag_ms: {description: 'The age of the oldest event that is not committed; `null` if it is not known', type: [integer, 'null'], format: int64}
+        end_offset: {description: The offset of the next event to be appended to the partition, type: integer, format: int64}
+        lag: {description: The number of offsets between the committed offset and the end offset, type: integer, format: int64}
+        lag_ms:
+          description: 'The age of the oldest uncommitted event, in milliseconds; `null` if unknown'
+          type: [integer, 'null']
+          format: int64
 
     GroupState:
       description: |
         - `empty`: the group has no active member.
-        - `balancing`: a partition is moving to another member.
-        - `stable`: every partition has its owner.
+        - `balancing`: a rebalance is in progress.
+        - `stable`: every partition is assigned.
       type: string
       enum: [empty, balancing, stable]
 
@@ -4055,8 +4174,8 @@ components:
             properties:
               member_id: {type: string}
               consumer_id: {type: [integer, 'null'], format: int64}
-              client_id: {description: 'The name that the client gave itself; `null` if it gave none', type: [string, 'null']}
-              address: {description: 'The IP address from which the client joined; `null` if it is not known', type: [string, 'null']}
+              client_id: {description: 'The name supplied by the client, or `null`', type: [string, 'null']}
+              address: {description: The IP address from which the client joined; `null` if unknown, type: [string, 'null']}
               active: {type: boolean}
               last_seen_at: {description: The time of the member's last request, type: string, format: date-time}
               topics: {type: array, items: {type: string}}
@@ -4070,17 +4189,20 @@ components:
             type: object
             required: [topic, partition, owner, position, committed, end_offset, lag, lag_ms]
             properties:
-              owner: {description: 'The consumer that owns the partition; `null` if there is none', type: [integer, 'null'], format: int64}
+              owner: {description: 'The id of the assigned consumer, or `null`', type: [integer, 'null'], format: int64}
               topic: {type: string}
               partition: {type: integer}
-              position: {description: 'The next offset to deliver; `null` if it is not known', type: [integer, 'null'], format: int64}
+              position: {description: The next offset to deliver; `null` if unknown, type: [integer, 'null'], format: int64}
               committed: {description: 'The committed offset; `null` if there is none', type: [integer, 'null'], format: int64}
-              end_offset: {description: The offset that the next event of the partition gets, type: integer, format: int64}
-              lag: {description: The number of offsets between the commit and the end, type: integer, format: int64}
-              lag_ms: {description: 'The age of the oldest event that is not committed; `null` if it is not known', type: [integer, 'null'], format: int64}
-        lag: {description: The sum over all partitions, type: integer, format: int64}
-        lag_ms: {description: 'The largest of all partitions; `null` if one is not known', type: [integer, 'null'], format: int64}
-        offsets_topic: {description: The internal topic that has the group's commits, type: string}
+              end_offset: {description: The offset of the next event to be appended to the partition, type: integer, format: int64}
+              lag: {description: The number of offsets between the committed offset and the end offset, type: integer, format: int64}
+              lag_ms:
+                description: 'The age of the oldest uncommitted event, in milliseconds; `null` if unknown'
+                type: [integer, 'null']
+                format: int64
+        lag: {description: 'The total lag of all partitions, in events', type: integer, format: int64}
+        lag_ms: {description: The maximum `lag_ms` of all partitions; `null` if any is unknown, type: [integer, 'null'], format: int64}
+        offsets_topic: {description: The internal topic that stores the group's committed offsets, type: string}
         offsets_partition: {type: integer}
 
     NewTransaction:
@@ -4089,14 +4211,19 @@ components:
       properties:
         events: {type: array, items: {$ref: '#/components/schemas/TransactionEvent'}}
         consumer_id: {description: A consumer that was created with `auto_commit=false`, type: integer, format: int64, minimum: 1}
-        cursor: {description: Commits up to this answer of the consumer, type: string}
+        cursor: {description: Commits the consumer's offsets up to this cursor, type: string}
         offsets: {$ref: '#/components/schemas/Commit/properties/offsets'}
-        queue: {description: 'Instead of a consumer: the queue of `accept`', type: string}
+        queue: {description: 'Alternative to `consumer_id`: the queue that issued the leases in `accept`', type: string}
         accept: {$ref: '#/components/schemas/Leases'}
-        producer_id: {description: The id of a registered producer. It needs a `sequence`., type: integer, format: int64, minimum: 1}
-        sequence: {description: A repeated request has the same number, type: integer, format: int64, minimum: 0}
-        cluster: {description: 'By default that of the consumer, the queue or the first topic', type: string}
-        timeout_ms: {description: The time after which the answer is 202, type: integer, minimum: 1, maximum: 60000, default: 10000}
+        producer_id: {description: The id of a registered producer. Requires `sequence`., type: integer, format: int64, minimum: 1}
+        sequence: {description: The sequence number of this request. A retry reuses it., type: integer, format: int64, minimum: 0}
+        cluster: {description: 'Default: the cluster of the consumer, the queue or the first topic', type: string}
+        timeout_ms:
+          description: Milliseconds to wait for the events to reach their partitions before responding with `202`
+          type: integer
+          minimum: 1
+          maximum: 60000
+          default: 10000
 
     TransactionEvent:
       type: object
@@ -4104,19 +4231,28 @@ components:
       required: [topic]
       properties:
         topic: {$ref: '#/components/schemas/TopicName'}
-        key: {description: Events of one key are in one partition, in their order, type: string}
-        key_base64: {description: 'Instead of `key`: any bytes', type: string, contentEncoding: base64}
-        value: {description: 'Any JSON, stored as it was written'}
-        value_text: {description: 'Instead of `value`: text that is not JSON', type: string}
-        value_base64: {description: 'Instead of `value`: any bytes', type: string, contentEncoding: base64}
+        key: {description: 'Events with the same key go to the same partition, which preserves their order', type: string}
+        key_base64: {description: 'Alternative to `key`: Base64-encoded bytes', type: string, contentEncoding: base64}
+        value: {description: 'Any JSON value, stored verbatim'}
+        value_text: {description: 'Alternative to `value`: non-JSON text', type: string}
+        value_base64: {description: 'Alternative to `value`: Base64-encoded bytes', type: string, contentEncoding: base64}
         headers: {type: object, additionalProperties: {type: string}}
         header_list:
-          description: 'Instead of `headers`: for repeated names and other bytes'
+          description: Alternative to `headers` that supports duplicate names and binary values
           type: array
           items: {$ref: '#/components/schemas/Header'}
-        timestamp: {description: 'Milliseconds since 1970, by default the time of the request', type: integer, format: int64, minimum: 0}
-        delay_ms: {description: The time for which queues hold the event back, type: integer, format: int64, minimum: 0, maximum: 2592000000}
-        partition: {description: By default the key decides, type: integer, minimum: 0, maximum: 1000000}
+        timestamp:
+          description: 'Milliseconds since the Unix epoch. Default: the time of the request.'
+          type: integer
+          format: int64
+          minimum: 0
+        delay_ms:
+          description: 'The delay before queues deliver the event, in milliseconds. Consumer groups and streams receive it immediately.'
+          type: integer
+          format: int64
+          minimum: 0
+          maximum: 2592000000
+        partition: {description: 'Default: chosen by key', type: integer, minimum: 0, maximum: 1000000}
 
     CommittedTransaction:
       type: object
@@ -4124,9 +4260,9 @@ components:
       properties:
         committed: {type: boolean}
         count: {description: The number of events, type: integer}
-        repeated: {description: Present if an earlier request with this sequence has committed it, type: boolean}
+        repeated: {description: Present if an earlier request with this sequence already committed the transaction, type: boolean}
         group: {type: string}
-        offsets: {description: What this request has committed, type: array, items: {$ref: '#/components/schemas/PartitionOffset'}}
+        offsets: {description: The offsets committed by this request, type: array, items: {$ref: '#/components/schemas/PartitionOffset'}}
 
     OpenTransactions:
       type: object
@@ -4143,7 +4279,7 @@ components:
               since: {type: string, format: date-time}
               timeout_ms: {type: integer}
               partitions:
-                description: Where readers wait for it
+                description: The partitions and offsets at which the transaction blocks readers
                 type: array
                 items:
                   type: object
@@ -4154,22 +4290,42 @@ components:
       additionalProperties: false
       required: [name, topics]
       properties:
-        name: {description: No consumer group may have it, $ref: '#/components/schemas/Label'}
+        name: {description: Must not be the name of a consumer group, $ref: '#/components/schemas/Label'}
         topics: {type: array, minItems: 1, maxItems: 100, items: {type: string}}
-        cluster: {description: The only cluster that has the first topic by default, type: string}
-        from: {description: Where to begin; earliest by default, $ref: '#/components/schemas/StartFrom'}
-        lease_ms: {description: How long a worker has an event; at first 30000, type: integer, minimum: 1000, maximum: 43200000}
-        max_deliveries: {description: After so many failures an event is dead; at first 5, type: integer, minimum: 1, maximum: 1000}
-        ordered: {description: One worker at a time has events of a partition; a failure holds up the later ones, type: boolean}
+        cluster: {description: Optional if only one cluster has the first topic, type: string}
+        from: {description: 'The start position. Default: `earliest`.', $ref: '#/components/schemas/StartFrom'}
+        lease_ms:
+          description: 'How long a worker holds an event before it can be redelivered, in milliseconds. Default for a new queue: 30000.'
+          type: integer
+          minimum: 1000
+          maximum: 43200000
+        max_deliveries:
+          description: 'The number of failed deliveries after which an event is dead-lettered. Default for a new queue: 5.'
+          type: integer
+          minimum: 1
+          maximum: 1000
+        ordered:
+          description: 'Whether each partition is delivered in order, to one worker at a time. A failed event blocks the later events of its partition.'
+          type: boolean
 
     QueueChange:
       type: object
       additionalProperties: false
       properties:
-        lease_ms: {description: How long a worker has an event; at first 30000, type: integer, minimum: 1000, maximum: 43200000}
-        max_deliveries: {description: After so many failures an event is dead; at first 5, type: integer, minimum: 1, maximum: 1000}
-        ordered: {description: One worker at a time has events of a partition; a failure holds up the later ones, type: boolean}
-        paused: {description: Nobody gets events; verdicts still count, type: boolean}
+        lease_ms:
+          description: 'How long a worker holds an event before it can be redelivered, in milliseconds. Default for a new queue: 30000.'
+          type: integer
+          minimum: 1000
+          maximum: 43200000
+        max_deliveries:
+          description: 'The number of failed deliveries after which an event is dead-lettered. Default for a new queue: 5.'
+          type: integer
+          minimum: 1
+          maximum: 1000
+        ordered:
+          description: 'Whether each partition is delivered in order, to one worker at a time. A failed event blocks the later events of its partition.'
+          type: boolean
+        paused: {description: Whether delivery is paused. Acknowledgements are still accepted., type: boolean}
 
     Queue:
       type: object
@@ -4184,14 +4340,16 @@ components:
         ordered: {type: boolean}
         paused: {type: boolean}
         webhook: {type: boolean}
-        new: {description: Events that no worker has had, type: integer, format: int64}
-        in_flight: {description: Events whose lease lasts, type: integer, format: int64}
-        waiting: {description: Events that are delayed or will come again, type: integer, format: int64}
+        new: {description: Events that have never been delivered, type: integer, format: int64}
+        in_flight: {description: Events that are currently leased to a worker, type: integer, format: int64}
+        waiting: {description: Events that are delayed or awaiting redelivery, type: integer, format: int64}
         dead: {description: Dead letters, type: integer, format: int64}
-        accepted: {description: All events that were accepted, type: integer, format: int64}
-        expired: {description: Unfinished or dead events that retention has removed, type: integer, format: int64}
-        oldest_at: {description: About the timestamp of the oldest unfinished event, type: [string, 'null']}
-        failing: {description: After 50 failures in a row no event dies until one is accepted, type: boolean}
+        accepted: {description: Total number of accepted events, type: integer, format: int64}
+        expired: {description: Unacknowledged or dead-lettered events that were deleted by retention, type: integer, format: int64}
+        oldest_at: {description: Approximate timestamp of the oldest unacknowledged event, type: [string, 'null']}
+        failing:
+          description: Whether dead-lettering is suspended after 50 consecutive failures. It resumes when an event is accepted.
+          type: boolean
         by_topic: {type: object, additionalProperties: {$ref: '#/components/schemas/QueueCounts'}}
 
     Queues:
@@ -4204,66 +4362,72 @@ components:
       type: object
       required: [new, in_flight, waiting, dead, accepted, expired, oldest_at, failing]
       properties:
-        new: {description: Events that no worker has had, type: integer, format: int64}
-        in_flight: {description: Events whose lease lasts, type: integer, format: int64}
-        waiting: {description: Events that are delayed or will come again, type: integer, format: int64}
+        new: {description: Events that have never been delivered, type: integer, format: int64}
+        in_flight: {description: Events that are currently leased to a worker, type: integer, format: int64}
+        waiting: {description: Events that are delayed or awaiting redelivery, type: integer, format: int64}
         dead: {description: Dead letters, type: integer, format: int64}
-        accepted: {description: All events that were accepted, type: integer, format: int64}
-        expired: {description: Unfinished or dead events that retention has removed, type: integer, format: int64}
-        oldest_at: {description: About the timestamp of the oldest unfinished event, type: [string, 'null']}
-        failing: {description: After 50 failures in a row no event dies until one is accepted, type: boolean}
+        accepted: {description: Total number of accepted events, type: integer, format: int64}
+        expired: {description: Unacknowledged or dead-lettered events that were deleted by retention, type: integer, format: int64}
+        oldest_at: {description: Approximate timestamp of the oldest unacknowledged event, type: [string, 'null']}
+        failing:
+          description: Whether dead-lettering is suspended after 50 consecutive failures. It resumes when an event is accepted.
+          type: boolean
 
     Leases: {description: A lease or a list of leases, type: [string, array], items: {type: string}}
 
-    Take:
+    TakeRequest:
       type: object
       additionalProperties: false
       properties:
         max_events: {type: integer, minimum: 1, maximum: 1000, default: 1}
-        wait_ms: {description: The longest wait for an event, type: integer, minimum: 0, maximum: 60000, default: 0}
-        id: {description: Makes a request safe to repeat that finishes nothing. No other worker may use it., type: string}
-        accept: {description: The events are done, $ref: '#/components/schemas/Leases'}
-        release: {description: They come again later, $ref: '#/components/schemas/Leases'}
-        reject: {description: They are dead letters, $ref: '#/components/schemas/Leases'}
-        renew: {description: The worker needs more time, $ref: '#/components/schemas/Leases'}
+        wait_ms: {description: 'Maximum time to wait for an event, in milliseconds', type: integer, minimum: 0, maximum: 60000, default: 0}
+        id:
+          description: 'A request id, unique across workers. A take that acknowledges nothing needs one to be retried safely.'
+          type: string
+        accept: {description: Leases of events that were processed successfully, $ref: '#/components/schemas/Leases'}
+        release: {description: Leases of events to redeliver later, $ref: '#/components/schemas/Leases'}
+        reject: {description: Leases of events to dead-letter, $ref: '#/components/schemas/Leases'}
+        renew: {description: Leases to extend, $ref: '#/components/schemas/Leases'}
         delay_ms:
-          description: When released events are due again. By default after 1 s, doubled with each delivery, up to an hour.
+          description: |
+            The delay before released events are redelivered, in milliseconds. Default: 1 s, doubling with each delivery, up to one hour.
           type: integer
           format: int64
           minimum: 0
           maximum: 2592000000
-        reason: {description: What the list of dead letters shows, type: string, maxLength: 200}
+        reason: {description: The failure reason to show in the list of dead letters, type: string, maxLength: 200}
 
-    Ack:
+    AckRequest:
       type: object
       additionalProperties: false
       properties:
-        accept: {description: The events are done, $ref: '#/components/schemas/Leases'}
-        release: {description: They come again later, $ref: '#/components/schemas/Leases'}
-        reject: {description: They are dead letters, $ref: '#/components/schemas/Leases'}
-        renew: {description: The worker needs more time, $ref: '#/components/schemas/Leases'}
+        accept: {description: Leases of events that were processed successfully, $ref: '#/components/schemas/Leases'}
+        release: {description: Leases of events to redeliver later, $ref: '#/components/schemas/Leases'}
+        reject: {description: Leases of events to dead-letter, $ref: '#/components/schemas/Leases'}
+        renew: {description: Leases to extend, $ref: '#/components/schemas/Leases'}
         delay_ms:
-          description: When released events are due again. By default after 1 s, doubled with each delivery, up to an hour.
+          description: |
+            The delay before released events are redelivered, in milliseconds. Default: 1 s, doubling with each delivery, up to one hour.
           type: integer
           format: int64
           minimum: 0
           maximum: 2592000000
-        reason: {description: What the list of dead letters shows, type: string, maxLength: 200}
+        reason: {description: The failure reason to show in the list of dead letters, type: string, maxLength: 200}
 
-    Acked:
+    AckResponse:
       type: object
       required: [lost, lease_ms]
       properties:
-        lost: {description: Leases whose events another worker has got or will get, type: array, items: {type: string}}
-        lease_ms: {description: The time for which new and renewed leases last, type: integer}
+        lost: {description: Leases that were lost. Their events have been or will be redelivered., type: array, items: {type: string}}
+        lease_ms: {description: 'The duration of new and renewed leases, in milliseconds', type: integer}
 
-    Taken:
+    TakeResponse:
       type: object
       required: [lost, lease_ms, lease, events]
       properties:
-        lost: {description: Leases whose events another worker has got or will get, type: array, items: {type: string}}
-        lease_ms: {description: The time for which new and renewed leases last, type: integer}
-        lease: {description: The lease of all these events, type: [string, 'null']}
+        lost: {description: Leases that were lost. Their events have been or will be redelivered., type: array, items: {type: string}}
+        lease_ms: {description: 'The duration of new and renewed leases, in milliseconds', type: integer}
+        lease: {description: The lease for the entire batch, type: [string, 'null']}
         events: {type: array, items: {$ref: '#/components/schemas/Event'}}
 
     DeadLetters:
@@ -4273,12 +4437,12 @@ components:
         cursor: {type: [string, 'null']}
         events: {type: array, items: {$ref: '#/components/schemas/Event'}}
 
-    ChosenLetters:
+    DeadLetterSelection:
       type: object
       additionalProperties: false
       properties:
         events:
-          description: All dead letters if it is left out
+          description: 'Default: all dead letters'
           type: array
           items:
             type: object
@@ -4289,7 +4453,7 @@ components:
               partition: {type: integer, minimum: 0, maximum: 1000000}
               offset: {type: integer, format: int64, minimum: 0}
 
-    Counted:
+    CountResponse:
       type: object
       required: [count]
       properties:
@@ -4300,23 +4464,39 @@ components:
       additionalProperties: false
       required: [name, topics, url]
       properties:
-        name: {description: No consumer group may have it, $ref: '#/components/schemas/Label'}
+        name: {description: Must not be the name of a consumer group, $ref: '#/components/schemas/Label'}
         topics: {type: array, minItems: 1, maxItems: 100, items: {type: string}}
-        cluster: {description: The only cluster that has the first topic by default, type: string}
-        from: {description: Where to begin; latest by default, $ref: '#/components/schemas/StartFrom'}
-        url: {description: It needs https and a public address; the setting webhook_hosts allows others, type: string}
-        max_deliveries: {description: After so many failures an event is dead; at first 10, type: integer, minimum: 1, maximum: 1000}
-        ordered: {description: One worker at a time has events of a partition; a failure holds up the later ones, type: boolean}
+        cluster: {description: Optional if only one cluster has the first topic, type: string}
+        from: {description: 'The start position. Default: `latest`.', $ref: '#/components/schemas/StartFrom'}
+        url:
+          description: 'The endpoint. It must use HTTPS and a public address, unless the `webhook_hosts` setting allows its host.'
+          type: string
+        max_deliveries:
+          description: 'The number of failed deliveries after which an event is dead-lettered. Default for a new webhook: 10.'
+          type: integer
+          minimum: 1
+          maximum: 1000
+        ordered:
+          description: 'Whether each partition is delivered in order, to one worker at a time. A failed event blocks the later events of its partition.'
+          type: boolean
 
     WebhookChange:
       type: object
       additionalProperties: false
       properties:
-        url: {description: It needs https and a public address; the setting webhook_hosts allows others, type: string}
-        max_deliveries: {description: After so many failures an event is dead; at first 10, type: integer, minimum: 1, maximum: 1000}
-        ordered: {description: One worker at a time has events of a partition; a failure holds up the later ones, type: boolean}
-        paused: {description: Nobody gets events; verdicts still count, type: boolean}
-        new_secret: {description: Makes a new secret. For 24 hours the old one signs too., type: boolean}
+        url:
+          description: 'The endpoint. It must use HTTPS and a public address, unless the `webhook_hosts` setting allows its host.'
+          type: string
+        max_deliveries:
+          description: 'The number of failed deliveries after which an event is dead-lettered. Default for a new webhook: 10.'
+          type: integer
+          minimum: 1
+          maximum: 1000
+        ordered:
+          description: 'Whether each partition is delivered in order, to one worker at a time. A failed event blocks the later events of its partition.'
+          type: boolean
+        paused: {description: Whether delivery is paused. Acknowledgements are still accepted., type: boolean}
+        new_secret: {description: Rotates the signing secret. Requests carry both signatures for 24 hours., type: boolean}
 
     Webhook:
       type: object
@@ -4331,19 +4511,24 @@ components:
         ordered: {type: boolean}
         paused: {type: boolean}
         webhook: {type: boolean}
-        new: {description: Events that no worker has had, type: integer, format: int64}
-        in_flight: {description: Events whose lease lasts, type: integer, format: int64}
-        waiting: {description: Events that are delayed or will come again, type: integer, format: int64}
+        new: {description: Events that have never been delivered, type: integer, format: int64}
+        in_flight: {description: Events that are currently leased to a worker, type: integer, format: int64}
+        waiting: {description: Events that are delayed or awaiting redelivery, type: integer, format: int64}
         dead: {description: Dead letters, type: integer, format: int64}
-        accepted: {description: All events that were accepted, type: integer, format: int64}
-        expired: {description: Unfinished or dead events that retention has removed, type: integer, format: int64}
-        oldest_at: {description: About the timestamp of the oldest unfinished event, type: [string, 'null']}
-        failing: {description: After 50 failures in a row no event dies until one is accepted, type: boolean}
+        accepted: {description: Total number of accepted events, type: integer, format: int64}
+        expired: {description: Unacknowledged or dead-lettered events that were deleted by retention, type: integer, format: int64}
+        oldest_at: {description: Approximate timestamp of the oldest unacknowledged event, type: [string, 'null']}
+        failing:
+          description: Whether dead-lettering is suspended after 50 consecutive failures. It resumes when an event is accepted.
+          type: boolean
         by_topic: {type: object, additionalProperties: {$ref: '#/components/schemas/QueueCounts'}}
-        url: {description: Only for operators, type: [string, 'null']}
-        secret: {description: Only for operators, type: [string, 'null']}
-        state: {description: A target that is down gets one request at a time, type: string, enum: [sending, down, paused]}
-        answers: {description: The last 20 since this node leads, type: array, items: {$ref: '#/components/schemas/TargetAnswer'}}
+        url: {description: Visible only to operators, type: [string, 'null']}
+        secret: {description: Visible only to operators, type: [string, 'null']}
+        state: {description: 'While the endpoint is `down`, requests are sent one at a time', type: string, enum: [sending, down, paused]}
+        answers:
+          description: The last 20 delivery attempts; lost on restart or failover
+          type: array
+          items: {$ref: '#/components/schemas/DeliveryAttempt'}
 
     Webhooks:
       type: object
@@ -4351,11 +4536,11 @@ components:
       properties:
         webhooks: {type: array, items: {$ref: '#/components/schemas/Webhook'}}
 
-    TargetAnswer:
+    DeliveryAttempt:
       type: object
       required: [at, status, detail, retry_after_ms]
       properties:
         at: {type: string, format: date-time}
-        status: {description: 0 if no answer came, type: integer}
+        status: {description: 'The HTTP status, or 0 if there was no response', type: integer}
         detail: {type: string}
         retry_after_ms: {type: integer}
