@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. Each description says what to do first.
+# Alert rules for Prometheus. Each description gives the first troubleshooting step.
 # In prometheus.yml:
 #   rule_files: [alerts.yml]
 groups:
@@ -11,7 +11,7 @@ groups:
           severity: critical
         annotations:
           summary: Prometheus cannot reach the server {{ $labels.instance }}.
-          description: Look whether the process runs and what its log says last, and start it again. A start repairs what a crash has left.
+          description: Check whether the process is running, read the end of its log, and restart it. Crash recovery runs automatically at startup.
 
       - alert: OttlaGroupWithoutLeader
         expr: ottla_raft_group_has_leader == 0
@@ -19,8 +19,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Group {{ $labels.raft_group }} of cluster {{ $labels.cluster }} has no leader, so nothing can be published to its partitions.
-          description: Ask GET /health/ready for the reason. Start the brokers that it names, or give them their disks back.
+          summary: Raft group {{ $labels.raft_group }} of cluster {{ $labels.cluster }} has no leader, so its partitions are not writable.
+          description: GET /health/ready reports the cause. Start the brokers that it lists, or restore access to their disks.
 
       - alert: OttlaNotReady
         expr: ottla_ready == 0
@@ -28,8 +28,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: The server {{ $labels.instance }} does not serve everything.
-          description: Ask GET /health/ready, which names each damaged cluster and each group that cannot append, with the reason.
+          summary: The server {{ $labels.instance }} is not ready.
+          description: GET /health/ready lists each damaged cluster and each Raft group that cannot accept writes, with the cause.
 
       - alert: OttlaDiskFull
         expr: ottla_disk_free_bytes < ottla_disk_reserve_bytes
@@ -37,8 +37,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: The disk of {{ $labels.data_directory }} is below its reserve, so publishing may be refused with 507.
-          description: Free space on this disk, for example by deleting events or topics. Publishing resumes by itself.
+          summary: Free space in {{ $labels.data_directory }} is below the reserve, so publish requests may be rejected with 507.
+          description: Free up space on this disk, for example by deleting events or topics. Publishing resumes automatically.
 
       - alert: OttlaDiskFillsUp
         expr: predict_linear(ottla_disk_free_bytes[6h], 24 * 3600) < ottla_disk_reserve_bytes
@@ -46,8 +46,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The disk of {{ $labels.data_directory }} will be below its reserve within a day.
-          description: Give the disk more space, or let the largest topics keep less (PATCH /topic/{name}). ottla_topic_disk_bytes shows their sizes.
+          summary: Free space in {{ $labels.data_directory }} is predicted to fall below the reserve within a day.
+          description: Add disk space, or reduce the retention of the largest topics (PATCH /topic/{name}). ottla_topic_disk_bytes shows their sizes.
 
       - alert: OttlaBrokerDown
         expr: ottla_broker_up == 0
@@ -55,8 +55,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Broker {{ $labels.broker }} of cluster {{ $labels.cluster }} does not run, so one more failure may stop its groups.
-          description: GET /cluster/{{ $labels.cluster }} shows the reason. Remove the cause, and start the broker by POST /cluster/{{ $labels.cluster }}/brokers/{{ $labels.broker }}/start.
+          summary: Broker {{ $labels.broker }} of cluster {{ $labels.cluster }} is down. One more failure may leave its Raft groups without a quorum.
+          description: GET /cluster/{{ $labels.cluster }} shows the cause. Fix it, then start the broker with POST /cluster/{{ $labels.cluster }}/brokers/{{ $labels.broker }}/start.
 
       - alert: OttlaNodeDown
         expr: max by (job, node) (ottla_node_up) == 0
@@ -64,8 +64,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Node {{ $labels.node }} answers none of the others.
-          description: Look whether its machine, its process and the network between the nodes work, and start it again. It catches up by itself.
+          summary: Node {{ $labels.node }} is unreachable from all other nodes.
+          description: Check its machine, its process and the network between the nodes, and restart it. It catches up automatically.
 
       - alert: OttlaNoNodeToSpare
         expr: max by (job, node) (ottla_node_up) == 0
@@ -73,8 +73,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Node {{ $labels.node }} is still away. If another one of three is lost, nothing can be published or read.
-          description: Bring the node back. If its machine or disk is gone for good, start a new node and give it the place, by ./ottla node replace {{ $labels.node }}.
+          summary: Node {{ $labels.node }} is still down. With three nodes, a second failure stops all reads and writes.
+          description: Bring the node back. If its machine or disk is permanently lost, start a new node and run ./ottla node replace {{ $labels.node }}.
 
       - alert: OttlaNodesCannotReachEachOther
         expr: ottla_node_up == 0 and on (job, node) max by (job, node) (ottla_node_up) == 1
@@ -82,8 +82,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} does not reach node {{ $labels.node }}, which answers others."
-          description: Look at firewalls, routes and names between these two machines, on the port of the setting peer.
+          summary: "{{ $labels.instance }} cannot reach node {{ $labels.node }}, although other nodes can."
+          description: Check firewalls, routing and DNS between the two machines, for the port in the peer setting.
 
       - alert: OttlaClockWrong
         expr: min by (job, node) (abs(ottla_node_clock_ahead_seconds)) > 10
@@ -91,8 +91,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The clock of node {{ $labels.node }} differs from those of the others by {{ $value | humanizeDuration }}.
-          description: Look whether the machine sets its clock by NTP. Until a second clock is wrong, nothing is deleted too early.
+          summary: The clock of node {{ $labels.node }} differs from the other nodes by {{ $value | humanizeDuration }}.
+          description: Check NTP synchronization on the machine. A single skewed clock does not cause premature deletion, but a second one can.
 
       - alert: OttlaReplicaStalled
         expr: ottla_replica_stalled == 1
@@ -100,8 +100,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Broker {{ $labels.broker }} of cluster {{ $labels.cluster }} makes no progress in group {{ $labels.raft_group }}.
-          description: The server's log says whether its disk hangs, or whether it does not follow its leader. If a disk goes on hanging, stop the broker and replace the disk.
+          summary: The replica of Raft group {{ $labels.raft_group }} on broker {{ $labels.broker }} of cluster {{ $labels.cluster }} is stalled.
+          description: The server log shows whether its disk is unresponsive or it is not replicating from its leader. If the disk stays unresponsive, stop the broker and replace the disk.
 
       - alert: OttlaReplicaLags
         expr: ottla_replica_lag_entries > 10000
@@ -109,8 +109,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Broker {{ $labels.broker }} of cluster {{ $labels.cluster }} is {{ $value }} entries behind in group {{ $labels.raft_group }}.
-          description: Compare its disk's fsync times with those of the other brokers. A replica that stays behind is rebuilt by itself.
+          summary: Broker {{ $labels.broker }} of cluster {{ $labels.cluster }} is {{ $value }} entries behind in Raft group {{ $labels.raft_group }}.
+          description: Compare its fsync latency with that of the other brokers. A replica that cannot catch up is rebuilt automatically.
 
       - alert: OttlaCheckpointOld
         expr: ottla_replica_checkpoint_age_seconds > 600
@@ -118,16 +118,16 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Broker {{ $labels.broker }} of cluster {{ $labels.cluster }} has written no checkpoint of group {{ $labels.raft_group }} for {{ $value | humanizeDuration }}.
-          description: Search the server's log for "checkpoint", and check the disk. Until a checkpoint is written, the journal grows and a restart takes longer.
+          summary: Broker {{ $labels.broker }} of cluster {{ $labels.cluster }} has not checkpointed Raft group {{ $labels.raft_group }} for {{ $value | humanizeDuration }}.
+          description: Search the server log for "checkpoint", and check the disk. Until a checkpoint is written, the journal grows and a restart takes longer.
 
       - alert: OttlaDamageOnDisk
         expr: increase(ottla_scrub_damaged_ranges_total[1h]) > 0
         labels:
           severity: warning
         annotations:
-          summary: Bytes of cluster {{ $labels.cluster }} were damaged on a disk.
-          description: Search the server's log for "damaged", which names the file, and replace the disk if it happens again. GET /cluster/{{ $labels.cluster }}/check shows what is not repaired.
+          summary: The scrubber detected corrupt data in cluster {{ $labels.cluster }}.
+          description: Search the server log for "corrupt" or "damaged" to find the file, and replace the disk if this recurs. GET /cluster/{{ $labels.cluster }}/check lists unrepaired ranges.
 
       - alert: OttlaSlowFsync
         expr: histogram_quantile(0.99, sum by (le, instance) (rate(ottla_fsync_duration_seconds_bucket{files="journal"}[5m]))) > 0.25
@@ -135,8 +135,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Forcing the journals of {{ $labels.instance }} takes up to {{ $value | humanizeDuration }}, and each publish waits for it.
-          description: Look for other programs that write to the same disk, and move the data directory to a faster disk if there are none.
+          summary: The p99 journal fsync latency on {{ $labels.instance }} is {{ $value | humanizeDuration }}, which delays every publish.
+          description: Check for other processes that write to the same disk. If there are none, move the data directory to a faster disk.
 
       - alert: OttlaSlowPublish
         expr: histogram_quantile(0.99, sum by (le, instance) (rate(ottla_produce_duration_seconds_bucket[5m]))) > 1
@@ -144,16 +144,16 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: One of a hundred publishes to {{ $labels.instance }} takes more than a second.
-          description: Look at the dashboard's fsync times first, then at the processor. If both are fine, ottla_http_problems_total shows whether leaders change.
+          summary: The p99 publish latency on {{ $labels.instance }} exceeds one second.
+          description: Check fsync latency on the dashboard, then CPU usage. If both are normal, check ottla_http_problems_total for errors caused by leader changes.
 
       - alert: OttlaInternalErrors
         expr: increase(ottla_http_problems_total{code="internal_error"}[5m]) > 0
         labels:
           severity: warning
         annotations:
-          summary: The server {{ $labels.instance }} has failed to answer requests.
-          description: The server's log has the error. Please report it as a bug, with this part of the log.
+          summary: The server {{ $labels.instance }} is returning internal errors.
+          description: The error is in the server log. Please report it as a bug, and include that part of the log.
 
       - alert: OttlaOverloaded
         expr: sum by (instance) (rate(ottla_http_problems_total{code="overloaded"}[5m])) > 1
@@ -161,8 +161,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The server {{ $labels.instance }} refuses requests because it holds too much for its clients.
-          description: Give the server more heap, or have clients send fewer requests at once and take their answers faster. docs/limits.md lists what is bounded.
+          summary: The server {{ $labels.instance }} is rejecting requests because its memory for requests and responses is exhausted.
+          description: Increase the heap, or have clients send fewer concurrent requests and read responses faster. docs/limits.md lists the limits.
 
       - alert: OttlaConsumerGroupFallsBehind
         expr: ottla_consumer_group_lag_events > 10000 and deriv(ottla_consumer_group_lag_events[30m]) > 0 and ottla_consumer_group_idle_seconds < 600
@@ -170,8 +170,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Group {{ $labels.group }} is {{ $value }} events behind in topic {{ $labels.topic }}, and falls further behind.
-          description: Look whether its consumers run and commit (GET /group/{{ $labels.group }}). Add members, up to the number of partitions.
+          summary: Group {{ $labels.group }} has a growing lag of {{ $value }} events in topic {{ $labels.topic }}.
+          description: Check that its consumers are running and committing offsets (GET /group/{{ $labels.group }}). Add consumers, up to the number of partitions.
 
       # This also reports consumers that have stopped. After a day, their group counts as abandoned.
       - alert: OttlaConsumerGroupIsLate
@@ -180,8 +180,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Group {{ $labels.group }} has not committed events of topic {{ $labels.topic }} that are {{ $value | humanizeDuration }} old.
-          description: Look whether its consumers run and commit (GET /group/{{ $labels.group }}). Delete the group if nobody uses it any more.
+          summary: The oldest uncommitted event of group {{ $labels.group }} in topic {{ $labels.topic }} is {{ $value | humanizeDuration }} old.
+          description: Check that its consumers are running and committing offsets (GET /group/{{ $labels.group }}). Delete the group if it is no longer used.
 
       - alert: OttlaQueueIsLate
         expr: ottla_queue_oldest_seconds > 900
@@ -189,8 +189,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Queue {{ $labels.queue }} has an unfinished event that is {{ $value | humanizeDuration }} old.
-          description: GET /queue/{{ $labels.queue }} says whether it is paused or failing. Look whether its workers run, and add more if they are busy.
+          summary: The oldest unacknowledged event of queue {{ $labels.queue }} is {{ $value | humanizeDuration }} old.
+          description: GET /queue/{{ $labels.queue }} shows whether it is paused or failing. Check that its workers are running, and add more if they are saturated.
 
       - alert: OttlaTransactionIsOpenForLong
         expr: ottla_transaction_oldest_seconds > 300
@@ -198,8 +198,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Readers in cluster {{ $labels.cluster }} wait for a transaction that is {{ $value | humanizeDuration }} old.
-          description: GET /transaction names it. If its producer is gone, abort it with DELETE /transaction/ID.
+          summary: Readers in cluster {{ $labels.cluster }} are blocked by a transaction that has been open for {{ $value | humanizeDuration }}.
+          description: Find it with GET /transaction. If its producer has stopped, abort it with DELETE /transaction/ID.
 
       - alert: OttlaTransactionOutboxIsLate
         expr: ottla_transaction_outbox_oldest_seconds > 10
@@ -207,8 +207,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Committed transactions of cluster {{ $labels.cluster }} do not reach all their partitions.
-          description: A data group has no leader, or its disk hangs. GET /health/ready says which.
+          summary: Committed transaction writes in cluster {{ $labels.cluster }} have not been applied to all their partitions.
+          description: A data group has no leader, or its disk is unresponsive. GET /health/ready identifies the group.
 
       - alert: OttlaDeadLetters
         expr: ottla_queue_events{state="dead"} > 0
@@ -217,7 +217,7 @@ groups:
           severity: warning
         annotations:
           summary: Queue {{ $labels.queue }} has {{ $value }} dead letters.
-          description: Read their reasons (GET /queue/{{ $labels.queue }}/dead). Redrive or discard them before retention removes them.
+          description: Check the failure reasons (GET /queue/{{ $labels.queue }}/dead). Redrive or discard the events before retention deletes them.
 
       - alert: OttlaCertificateEndsSoon
         expr: ottla_certificate_expiry_timestamp_seconds - time() < 14 * 86400
@@ -225,8 +225,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The certificate that {{ $labels.instance }} shows to {{ $labels.shown_to }} ends in {{ $value | humanizeDuration }}.
-          description: Replace its files, which the server reads again by itself. If they are new already, search the server's log for "not used", which says why.
+          summary: The certificate that {{ $labels.instance }} presents to {{ $labels.shown_to }} expires in {{ $value | humanizeDuration }}.
+          description: Replace the certificate files; the server reloads them automatically. If they were already replaced, check the server log for the reason why they were not loaded.
 
       - alert: OttlaFewFileDescriptors
         expr: process_open_fds{job="ottla"} / process_max_fds{job="ottla"} > 0.9
@@ -234,5 +234,5 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The server {{ $labels.instance }} has nearly all files and connections open that it may have.
-          description: Raise the limit of open files for the process (ulimit -n), and start it again.
+          summary: The server {{ $labels.instance }} is using more than 90% of its file descriptor limit.
+          description: Raise the open file limit of the process (ulimit -n), and restart it.
