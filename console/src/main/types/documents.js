@@ -1,6 +1,5 @@
 /**
- * @fileoverview The server's documents, as far as the console uses them. `openapi.yaml` describes them. The check of types reads this file;
- * no browser loads it.
+ * @fileoverview Types for the parts of the API responses that the console uses; see `openapi.yaml`. Only the type checker reads this file.
  * @externs
  */
 
@@ -8,16 +7,16 @@
 var Broker;
 
 /** @typedef {{path: string, since: string, size_bytes: number, reason: string}} */
-var SetAsideDirectory;
+var QuarantinedDirectory;
 
 /**
  * @typedef {{cluster_id: string, name: string, num_brokers: number, replication_factor: number, durability: string,
- *   retention_ms: number, brokers: !Array<Broker>, quarantined: (!Array<SetAsideDirectory>|undefined)}}
+ *   retention_ms: number, brokers: !Array<Broker>, quarantined: (!Array<QuarantinedDirectory>|undefined)}}
  */
 var ClusterDocument;
 
 /** @typedef {{log_directory: string, name: (string|undefined), state: string, reason: (string|undefined)}} */
-var LostCluster;
+var OfflineCluster;
 
 /**
  * @typedef {{id: number, url: string, state: string, leading: boolean, asked: boolean, voter: boolean, draining: boolean, zone: string,
@@ -26,7 +25,7 @@ var LostCluster;
 var NodeDocument;
 
 /** @typedef {{cluster: string, broker: number, from: number, to: number, percent: number}} */
-var MoveDocument;
+var ReassignmentDocument;
 
 /** @typedef {{broker: number, directory: string, start_offset: number, end_offset: number, size_bytes: number}} */
 var Replica;
@@ -54,7 +53,7 @@ var TopicSummary;
 var EventHeader;
 
 /**
- * An event whose `value` is the text of its JSON.
+ * An event whose `value` is raw JSON text.
  *
  * @typedef {{topic: string, partition: number, offset: number, timestamp: number, key: (?string|undefined), key_base64: (string|undefined),
  *   value: (string|undefined), value_text: (string|undefined), value_base64: (string|undefined), headers: (Object<string, string>|undefined),
@@ -67,13 +66,13 @@ var EventDocument;
  *   next_offset: number, end_offset: number, topic_id: (string|undefined), consumer_id: (number|undefined),
  *   skipped: (!Array<SkippedRange>|undefined)}}
  */
-var EventsAnswer;
+var EventsResponse;
 
 /** @typedef {{first: number, last: number, count: number, error: ({code: string}|undefined)}} */
 var PublishedPartition;
 
 /** @typedef {{committed: boolean, count: number, partitions: Object<string, PublishedPartition>}} */
-var PublishedAnswer;
+var PublishResponse;
 
 /** @typedef {{topic: string, partition: number, from: number, to: number}} */
 var SkippedRange;
@@ -88,7 +87,7 @@ var VolumeDocument;
 var HistoryDocument;
 
 /**
- * A line of `GET /metrics`.
+ * One sample of `GET /metrics`.
  *
  * @typedef {{name: string, value: number,
  *   labels: {data_directory: (string|undefined), broker: (string|undefined), cluster: (string|undefined), raft_group: (string|undefined)}}}
@@ -134,7 +133,7 @@ var ConsumerSummary;
 var AuditEntry;
 
 /**
- * A part of the API's description, with the keywords of OpenAPI that the console reads.
+ * A node of the OpenAPI document, with the keywords that the console reads.
  *
  * @typedef {{paths: ?, info: ?, tags: ?, operationId: ?, parameters: ?, in: ?, requestBody: ?, responses: ?, schema: ?, properties: ?,
  *   additionalProperties: ?, enum: ?, oneOf: ?, anyOf: ?, allOf: ?, example: ?, examples: ?}}
@@ -148,10 +147,10 @@ var OpenApiPart;
 var ProblemDocument;
 
 /**
- * The answers that are lists, and those of several routes in one.
+ * The combined fields of list responses and of several small responses.
  *
- * @typedef {{clusters: !Array<!ClusterDocument>, offline: (!Array<!LostCluster>|undefined), nodes: !Array<!NodeDocument>,
- *   moves: !Array<!MoveDocument>,
+ * @typedef {{clusters: !Array<!ClusterDocument>, offline: (!Array<!OfflineCluster>|undefined), nodes: !Array<!NodeDocument>,
+ *   moves: !Array<!ReassignmentDocument>,
  *   topics: !Array<!TopicSummary>, groups: !Array<!GroupSummary>, tokens: !Array<!TokenDocument>,
  *   consumers: !Array<!ConsumerSummary>, producers: !Array<!ProducerDocument>, entries: !Array<!AuditEntry>, name: ?string,
  *   authentication: string, rights: !Array<string>, token: string, warnings: (!Array<string>|undefined)}}

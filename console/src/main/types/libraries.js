@@ -1,5 +1,5 @@
 /**
- * @fileoverview What the console uses of its libraries, and of browsers beyond what the check of types knows.
+ * @fileoverview Declarations of the library and browser APIs that the console uses and the type checker does not include.
  * @externs
  */
 

@@ -1,13 +1,13 @@
-/** Who may do what, who is there, and who did what. */
+/** The Access view: permissions, clients and the audit log. */
 
-import { h } from './preact.js';
 import { get } from './api.js';
 import { memberName, time } from './format.js';
 import { useLive } from './live.js';
+import { h } from './preact.js';
 import { link } from './route.js';
 import { Table } from './table.js';
 import { Tokens } from './tokens.js';
-import { Badge, ForSome, Loaded, Notice, Tabs, View } from './ui.js';
+import { AdminOnly, Badge, Loaded, Notice, Tabs, View } from './ui.js';
 
 const TABS = [
   ['', 'You'],
@@ -16,25 +16,25 @@ const TABS = [
   ['audit', 'Audit log'],
 ];
 
-/** The caller's own rights with all tokens, and lists of clients and changes. */
+/** Tabs for the current principal and all tokens, consumers, producers and the audit log. */
 export function Access({ tab = '' }) {
   return h(
     View,
     { title: 'Access' },
     h(Tabs, { label: 'Access', base: ['access'], tabs: TABS, current: tab }),
-    tab === '' && h(You),
+    tab === '' && h(CurrentPrincipal),
     tab === 'consumers' && h(Consumers),
     tab === 'producers' && h(Producers),
     tab === 'audit' && h(Audit),
   );
 }
 
-function You() {
+function CurrentPrincipal() {
   const live = useLive((signal) => get('/caller', {}, signal), [], 0);
-  return h(Loaded, { live }, (who) =>
-    who.authentication === 'none'
-      ? h(Notice, { kind: 'warning' }, h('strong', null, 'Authentication is off.'), ' Everybody who reaches this server may do everything. Start it with ', h('kbd', null, '--tokens'), ' to require a token.')
-      : [h('p', null, 'You are ', h('strong', null, who.name), `, and may: ${who.rights.join(', ')}`), h(Tokens)],
+  return h(Loaded, { live }, (principal) =>
+    principal.authentication === 'none'
+      ? h(Notice, { kind: 'warning' }, h('strong', null, 'Authentication is off.'), ' Anyone who can reach this server has full access. Start it with ', h('kbd', null, '--tokens'), ' to require a token.')
+      : [h('p', null, 'Signed in as ', h('strong', null, principal.name), `. Permissions: ${principal.rights.join(', ')}`), h(Tokens)],
   );
 }
 
@@ -50,15 +50,15 @@ function Consumers() {
     { name: 'partitions', isMinor: true, isNumber: true, value: (consumer) => consumer.num_partitions },
     { name: 'topics', isMinor: true, value: (consumer) => consumer.topics.join(', ') },
   ];
-  return h(ForSome, { live }, ({ consumers }) =>
+  return h(AdminOnly, { live }, ({ consumers }) =>
     h(Table, {
       label: 'Consumers',
       columns,
       rows: consumers,
       keyOf: (consumer) => `${consumer.cluster}/${consumer.group}/${consumer.member_id}`,
-      first: '-seen',
+      defaultSort: '-seen',
       search: (consumer) => `${consumer.member_id} ${consumer.group} ${consumer.client_id ?? ''} ${consumer.address ?? ''} ${consumer.topics.join(' ')}`,
-      empty: 'Nobody has read as a consumer yet.',
+      empty: 'No consumers yet.',
     }),
   );
 }
@@ -71,8 +71,8 @@ function Producers() {
     { name: 'cluster', value: (producer) => producer.cluster },
     { name: 'registered', isMinor: true, value: (producer) => producer.created_at, show: (producer) => time(Date.parse(producer.created_at)) },
   ];
-  return h(ForSome, { live }, ({ producers }) =>
-    h(Table, { label: 'Producers', columns, rows: producers, keyOf: (producer) => producer.producer_id, empty: 'No producer has registered. Only those that send sequences do.' }),
+  return h(AdminOnly, { live }, ({ producers }) =>
+    h(Table, { label: 'Producers', columns, rows: producers, keyOf: (producer) => producer.producer_id, empty: 'No registered producers. Only idempotent producers are listed.' }),
   );
 }
 
@@ -80,12 +80,12 @@ function Audit() {
   const live = useLive((signal) => get('/audit', { max_entries: 1000 }, signal), []);
   const columns = [
     { name: 'time', value: (entry) => entry.time, show: (entry) => time(Date.parse(entry.time)) },
-    { name: 'caller', value: (entry) => entry.caller },
+    { name: 'caller', title: 'principal', value: (entry) => entry.caller },
     { name: 'request', value: (entry) => `${entry.method} ${entry.path}` },
     { name: 'fields', isMinor: true, value: (entry) => entry.fields },
     { name: 'status', isNumber: true, value: (entry) => entry.status },
   ];
-  return h(ForSome, { live }, ({ entries }) =>
-    h(Table, { label: 'Audit log', columns, rows: entries, keyOf: (entry) => `${entry.time} ${entry.path} ${entry.status}`, first: '-time', empty: 'Nobody has changed anything since the server started.' }),
+  return h(AdminOnly, { live }, ({ entries }) =>
+    h(Table, { label: 'Audit log', columns, rows: entries, keyOf: (entry) => `${entry.time} ${entry.path} ${entry.status}`, defaultSort: '-time', empty: 'No changes since the server started.' }),
   );
 }

@@ -1,28 +1,28 @@
-/** What is wrong, or about to be, in words. */
+/** Health alerts, derived from the readiness check and from metrics. */
 
-import { h } from './preact.js';
 import { get, send } from './api.js';
 import { bytes, number } from './format.js';
 import { useLive } from './live.js';
-import { Loaded, Notice, Verdict } from './ui.js';
+import { h } from './preact.js';
+import { HealthStatus, Loaded, Notice } from './ui.js';
 
 const METRICS = ['ottla_disk_free_bytes', 'ottla_disk_reserve_bytes', 'ottla_replica_lag_entries', 'ottla_replica_stalled'];
 
-/** A replica may lack so many entries, as in the alerts for Prometheus. */
-const MOST_LAG = 10_000;
+/** The replica lag above which an alert is shown. Matches the Prometheus alert rule. */
+const MAX_LAG_ENTRIES = 10_000;
 
 /**
- * Returns what users and operators should know. The server says what it cannot serve, and its metrics show what comes next.
+ * Fetches the current alerts: outages from the readiness check, and early warnings from metrics.
  *
  * @param {!AbortSignal} signal
  * @return {!Promise<!Array<{text: string, isError: boolean}>>}
  */
-async function alertsNow(signal) {
-  const [unready, metrics] = await Promise.all([readiness(signal), measured(signal)]);
+async function fetchAlerts(signal) {
+  const [unready, metrics] = await Promise.all([fetchReadinessAlerts(signal), fetchMetrics(signal)]);
   return [...unready, ...diskAlerts(metrics), ...replicaAlerts(metrics)];
 }
 
-async function readiness(signal) {
+async function fetchReadinessAlerts(signal) {
   try {
     const { warnings = [] } = await get('/health/ready', {}, signal);
     return warnings.map((text) => ({ text, isError: false }));
@@ -34,8 +34,8 @@ async function readiness(signal) {
   }
 }
 
-/** Returns the metrics with their labels; none if the user may not see them. */
-async function measured(signal) {
+/** Fetches the metric samples with their labels. Returns an empty list if the user lacks permission. */
+async function fetchMetrics(signal) {
   try {
     const response = await send('GET', '/metrics', { query: { names: METRICS.join(',') }, headers: { Accept: 'text/plain' }, signal });
     const lines = (await response.text()).matchAll(/^(\w+)\{(.*)\} (\S+)$/gm);
@@ -69,8 +69,8 @@ function diskAlerts(metrics) {
     .filter((disk) => disk.freeBytes < 2 * disk.reserveBytes)
     .map(({ directory, freeBytes, reserveBytes }) =>
       freeBytes < reserveBytes
-        ? { isError: true, text: `The disk of ${directory} is full: ${bytes(freeBytes)} are free, and publishing needs ${bytes(reserveBytes)}.` }
-        : { isError: false, text: `The disk of ${directory} is nearly full: ${bytes(freeBytes)} are free. Ottla refuses new events below ${bytes(reserveBytes)}.` },
+        ? { isError: true, text: `The disk of ${directory} is full: ${bytes(freeBytes)} free, and publishing requires ${bytes(reserveBytes)}.` }
+        : { isError: false, text: `The disk of ${directory} is nearly full: ${bytes(freeBytes)} free. Ottla rejects new events below ${bytes(reserveBytes)}.` },
     );
 }
 
@@ -78,28 +78,28 @@ function replicaAlerts(metrics) {
   return metrics.flatMap(({ name, labels, value }) => {
     const replica = `The replica of group ${labels.raft_group} on broker ${labels.broker} of cluster ${labels.cluster}`;
     if (name === 'ottla_replica_stalled' && value === 1) {
-      return [{ isError: true, text: `${replica} makes no progress. Its disk may hang.` }];
+      return [{ isError: true, text: `${replica} is stalled. Its disk may be unresponsive.` }];
     }
-    return name === 'ottla_replica_lag_entries' && value > MOST_LAG ? [{ isError: false, text: `${replica} is ${number(value)} entries behind.` }] : [];
+    return name === 'ottla_replica_lag_entries' && value > MAX_LAG_ENTRIES ? [{ isError: false, text: `${replica} is ${number(value)} entries behind.` }] : [];
   });
 }
 
-/** Returns the disks of the node that answers. */
-export async function disksNow(signal) {
-  return disksIn(await measured(signal));
+/** Fetches the disk usage of the node that serves the console. */
+export async function fetchDisks(signal) {
+  return disksIn(await fetchMetrics(signal));
 }
 
 /**
- * Each alert in its own line; one line if all is well. It asks less often than views do, as the server computes its metrics each time.
+ * Shows one line per alert, or a single healthy status. Polls less often than other views, because metrics are computed per request.
  *
- * @param {{about: (string|undefined)}} properties leaves out alerts without this name
+ * @param {{about: (string|undefined)}} properties `about` restricts the list to alerts that contain this text
  */
 export function Alerts({ about = '' }) {
-  const live = useLive(alertsNow, [], 10_000);
+  const live = useLive(fetchAlerts, [], 10_000);
   return h(Loaded, { live }, (all) => {
     const alerts = all.filter(({ text }) => text.includes(about));
     return alerts.length === 0
-      ? !live.problem && h(Verdict, { tone: 'good' }, 'All topics are available.')
+      ? !live.problem && h(HealthStatus, { tone: 'good' }, 'All topics are available.')
       : alerts.map(({ text, isError }) => h(Notice, { key: text, kind: isError ? 'error' : 'warning' }, text));
   });
 }

@@ -1,44 +1,44 @@
-/** Requests to the server that this page came from. */
+/** The HTTP client for the server that serves the console. */
 
-/** The token of who is signed in; it stays in memory only, and is gone when the page is left. */
+/** The signed-in user's token. It is kept only in memory, and is lost when the page unloads. */
 let token = '';
-let whenRefused = () => {};
+let unauthorizedListener = () => {};
 
-/** A refusal by the server, as RFC 9457 describes it, or a server that does not answer. */
+/** An error response (RFC 9457 problem details) or a network failure. */
 export class Problem extends Error {
   /**
-   * @param {number} status 0 if the server did not answer
+   * @param {number} status the HTTP status, or 0 if there was no response
    * @param {!ProblemDocument} document
    */
   constructor(status, document) {
-    super(document.detail || `The server answered ${status}.`);
+    super(document.detail || `The server returned status ${status}.`);
     this.status = status;
     this.code = document.code || '';
     this.document = document;
   }
 }
 
-/** Uses a token from now on; an empty one signs out. */
+/** Sets the token for subsequent requests. An empty token signs out. */
 export function signIn(text) {
   token = text;
 }
 
-/** Returns whether somebody has signed in with a token. */
+/** Returns whether a token is set. */
 export function isSignedIn() {
   return token !== '';
 }
 
-/** Calls a function whenever the server wants a token, or another one. */
-export function onRefused(listener) {
-  whenRefused = listener;
+/** Sets the listener that is called on every 401 response. */
+export function onUnauthorized(listener) {
+  unauthorizedListener = listener;
 }
 
-/** Returns the URL of one of the server's paths, such as `/topic`. It is beside this page, which a proxy may serve below a path of its own. */
+/** Returns the URL of an API path such as `/topic`. It is relative to this page, so it works behind a proxy that adds a path prefix. */
 export function urlOf(path) {
   return new URL(`.${path}`, location.href).href;
 }
 
-/** Returns the path with a query of all parameters that are neither empty nor null. */
+/** Appends the parameters as a query string, omitting empty and null values. */
 function withQuery(path, parameters = {}) {
   const query = new URLSearchParams();
   for (const [name, value] of Object.entries(parameters)) {
@@ -51,16 +51,16 @@ function withQuery(path, parameters = {}) {
 }
 
 /**
- * Sends a request and returns the response, whose body is not read yet.
+ * Sends a request and returns the response with its body unread.
  *
  * @param {string} method
  * @param {string} path
  * @param {{query: (Object|undefined), json: (Object|undefined), body: (string|undefined), headers: (Object|undefined),
  *   signal: (AbortSignal|undefined), keepalive: (boolean|undefined)}=} options
- * @throws {Problem} if the server refuses, or does not answer
+ * @throws {Problem} on an error status or a network failure
  */
 export async function send(method, path, options = {}) {
-  // Without the second header, the browser would ask for a password in a window of its own.
+  // X-Requested-With prevents the browser's own password prompt on a 401.
   const headers = { Accept: 'application/json', 'X-Requested-With': 'XMLHttpRequest', ...options.headers };
   if (token) {
     headers.Authorization = `Bearer ${token}`;
@@ -86,12 +86,12 @@ export async function send(method, path, options = {}) {
     if (e.name === 'AbortError') {
       throw e;
     }
-    throw new Problem(0, { code: 'no_answer', detail: 'The server does not answer.' });
+    throw new Problem(0, { code: 'no_response', detail: 'The server is not responding.' });
   }
   if (!response.ok) {
     const problem = new Problem(response.status, /** @type {!ProblemDocument} */ (await response.json().catch(() => ({}))));
     if (response.status === 401) {
-      whenRefused(problem);
+      unauthorizedListener(problem);
     }
     throw problem;
   }
@@ -99,7 +99,7 @@ export async function send(method, path, options = {}) {
 }
 
 /**
- * Returns the answer's document.
+ * Sends a GET request and returns the parsed JSON response.
  *
  * @param {string} path
  * @param {Object=} query
@@ -112,20 +112,20 @@ export async function get(path, query, signal) {
 }
 
 /**
- * Sends a document and returns the answer's document; null if it has none.
+ * Sends a request with a JSON body. Returns the parsed response, or null if it is empty.
  *
  * @param {string} method
  * @param {string} path
  * @param {Object=} json
  * @return {!Promise<?>}
  */
-export async function change(method, path, json) {
+export async function sendJson(method, path, json) {
   const response = await send(method, path, { json });
   const text = await response.text();
   return text ? JSON.parse(text) : null;
 }
 
-/** Joins parts to a path, each encoded. */
+/** Builds a path from segments, URL-encoding each. */
 export function pathOf(...parts) {
   return '/' + parts.map(encodeURIComponent).join('/');
 }

@@ -1,21 +1,21 @@
-/** The console: which view the address means, and who is signed in. */
+/** The console's entry point: routing, navigation and sign-in. */
 
-import { h, render, useEffect, useErrorBoundary, useState } from './preact.js';
 import { Access } from './access.js';
-import { isSignedIn, onRefused, signIn } from './api.js';
+import { isSignedIn, onUnauthorized, signIn } from './api.js';
 import { Cluster } from './cluster.js';
 import { Group } from './group.js';
 import { Groups } from './groups.js';
 import { Overview } from './overview.js';
+import { isReadOnly, loadPermissions, principalName, setReadOnly } from './permissions.js';
+import { h, render, useEffect, useErrorBoundary, useState } from './preact.js';
 import { Queue, Queues } from './queues.js';
 import { Reference } from './reference.js';
-import { callerName, isReadOnly, learnRights, setReadOnly } from './rights.js';
-import { link, refine, useRoute } from './route.js';
+import { link, updateQuery, useRoute } from './route.js';
 import { Topic } from './topic.js';
 import { Topics } from './topics.js';
-import { Check, Field, Form, Icon, Notice, View } from './ui.js';
+import { Checkbox, Field, Form, Icon, Notice, View } from './ui.js';
 
-const PLACES = [
+const SECTIONS = [
   ['', 'Overview'],
   ['topics', 'Topics'],
   ['groups', 'Groups'],
@@ -24,10 +24,10 @@ const PLACES = [
   ['api', 'API'],
 ];
 
-/** Returns the view of a path; a key makes views of different things forget each other's state. */
-function viewOf([place = '', ...names]) {
-  const key = [place, ...names.slice(0, 2)].join('/');
-  switch (place) {
+/** Returns the view for a route. Its key prevents component state from carrying over between resources. */
+function viewOf([section = '', ...names]) {
+  const key = [section, ...names.slice(0, 2)].join('/');
+  switch (section) {
     case '':
       return h(Overview, { key });
     case 'cluster':
@@ -45,38 +45,38 @@ function viewOf([place = '', ...names]) {
     case 'queue':
       return h(Queue, { key, cluster: names[0], name: names[1] });
     case 'access':
-      return h(Access, { key: place, tab: names[0] });
+      return h(Access, { key: section, tab: names[0] });
     case 'api':
       return h(Reference, { key, id: names[0] });
     default:
-      return h(View, { key, title: 'Not found' }, h(Notice, { kind: 'error' }, 'There is no such page. The link may be cut off.'));
+      return h(View, { key, title: 'Not found' }, h(Notice, { kind: 'error' }, 'This page does not exist. The link may be incomplete.'));
   }
 }
 
 function App() {
   const { path, query } = useRoute();
-  const [refusal, setRefusal] = useState(null);
-  /** Grows whenever the user's rights may have changed; the view then begins anew. Null until they are known. */
-  const [era, setEra] = useState(null);
-  const begin = async () => {
-    await learnRights();
-    setEra((last) => last + 1);
+  const [authError, setAuthError] = useState(null);
+  /** Incremented to remount the view whenever the permissions may have changed. Null until they are first loaded. */
+  const [generation, setGeneration] = useState(null);
+  const refreshPermissions = async () => {
+    await loadPermissions();
+    setGeneration((last) => last + 1);
   };
   useEffect(() => {
-    onRefused(setRefusal);
-    begin();
+    onUnauthorized(setAuthError);
+    refreshPermissions();
   }, []);
-  const enter = () => {
-    setRefusal(null);
-    begin();
+  const handleSignIn = () => {
+    setAuthError(null);
+    refreshPermissions();
   };
-  const leave = () => {
+  const signOut = () => {
     signIn('');
-    begin();
+    refreshPermissions();
   };
-  const protect = (isOn) => {
+  const toggleReadOnly = (isOn) => {
     setReadOnly(isOn);
-    setEra(era + 1);
+    setGeneration(generation + 1);
   };
   return [
     h('a', { class: 'skip', href: '#view', onClick: skipToView }, 'Skip to the content'),
@@ -86,52 +86,52 @@ function App() {
       h('a', { class: 'logo', href: link([]) }, h(Icon, { name: 'logo' }), 'Ottla'),
       h(
         'nav',
-        { 'aria-label': 'Places' },
-        PLACES.map(([place, title]) => h('a', { key: place, href: link(place ? [place] : []), 'aria-current': isIn(path, place) ? 'page' : undefined }, h(Icon, { name: place || 'overview' }), title)),
+        { 'aria-label': 'Main navigation' },
+        SECTIONS.map(([section, title]) => h('a', { key: section, href: link(section ? [section] : []), 'aria-current': isInSection(path, section) ? 'page' : undefined }, h(Icon, { name: section || 'overview' }), title)),
       ),
       h(
         'div',
         { class: 'actions' },
-        h(Check, { label: 'UTC', checked: query.utc === 'true', onInput: (checked) => refine({ utc: checked ? 'true' : '' }) }),
-        h(Check, { label: 'Read-only', checked: isReadOnly(), onInput: protect }),
-        isSignedIn() && !refusal && [h('strong', { key: 'name' }, callerName()), h('button', { key: 'leave', type: 'button', onClick: leave }, 'Sign out')],
+        h(Checkbox, { label: 'UTC', checked: query.utc === 'true', onInput: (checked) => updateQuery({ utc: checked ? 'true' : '' }) }),
+        h(Checkbox, { label: 'Read-only', checked: isReadOnly(), onInput: toggleReadOnly }),
+        isSignedIn() && !authError && [h('strong', { key: 'name' }, principalName()), h('button', { key: 'sign-out', type: 'button', onClick: signOut }, 'Sign out')],
       ),
     ),
-    refusal && path[0] !== 'api' ? h(SignIn, { onEnter: enter }) : era !== null && h(Guarded, { key: `${era} ${viewOf(path).key}` }, viewOf(path)),
+    authError && path[0] !== 'api' ? h(SignIn, { onSignIn: handleSignIn }) : generation !== null && h(ErrorBoundary, { key: `${generation} ${viewOf(path).key}` }, viewOf(path)),
   ];
 }
 
-/** A view. If a script fails in it, the links to the other views still work. */
-function Guarded({ children }) {
-  const [fault] = useErrorBoundary((error) => reportError(error));
-  return fault ? h(View, { title: 'This view has a fault' }, h(Notice, { kind: 'error' }, fault.message)) : children;
+/** Catches errors in a view, so that navigation keeps working. */
+function ErrorBoundary({ children }) {
+  const [renderError] = useErrorBoundary((error) => reportError(error));
+  return renderError ? h(View, { title: 'This page failed to render' }, h(Notice, { kind: 'error' }, renderError.message)) : children;
 }
 
-/** Returns whether a path belongs to a place: `topic` to `topics`, `cluster` to the overview. */
-function isIn([first = ''], place) {
-  return place === '' ? first === '' || first === 'cluster' : first === place || `${first}s` === place;
+/** Returns whether a route belongs to a navigation section, such as `topic` to `topics`, or `cluster` to the overview. */
+function isInSection([first = ''], section) {
+  return section === '' ? first === '' || first === 'cluster' : first === section || `${first}s` === section;
 }
 
 function skipToView(event) {
-  event.preventDefault(); // the fragment is the address of the view
+  event.preventDefault(); // following the link would overwrite the route in the URL fragment
   document.getElementById('view').focus();
 }
 
-/** Asks for a token. It stays in this page's memory. */
-function SignIn({ onEnter }) {
+/** The sign-in form. */
+function SignIn({ onSignIn }) {
   const [token, setToken] = useState('');
-  const enter = () => {
+  const handleSignIn = () => {
     signIn(token.trim());
-    onEnter();
+    onSignIn();
   };
   return h(
     View,
     { title: 'Sign in' },
-    isSignedIn() && h(Notice, { kind: 'error' }, 'The server does not accept this token, or not any more.'),
+    isSignedIn() && h(Notice, { kind: 'error' }, 'This token is invalid, expired or revoked.'),
     h(
       Form,
-      { send: 'Sign in', run: enter, state: { isRunning: false, problem: null } },
-      h(Field, { label: 'Token', type: 'password', required: true, autocomplete: 'current-password', hint: 'An administrator makes it with ottla token create. This page forgets it when you leave.', value: token, onInput: setToken }),
+      { submitLabel: 'Sign in', run: handleSignIn, state: { isRunning: false, problem: null } },
+      h(Field, { label: 'Token', type: 'password', required: true, autocomplete: 'current-password', hint: 'An administrator can create one with ottla token create. It is not stored after you leave this page.', value: token, onInput: setToken }),
     ),
   );
 }

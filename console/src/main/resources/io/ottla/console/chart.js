@@ -1,44 +1,43 @@
-/** Charts over time, drawn by uPlot, which the bundle has as the global `uPlot`. */
+/** Time series charts. The bundle provides the chart library as the global `uPlot`. */
 
-import { h, useEffect, useLayoutEffect, useRef, useState } from './preact.js';
 import { time } from './format.js';
+import { h, useEffect, useLayoutEffect, useRef, useState } from './preact.js';
 import { isInUtc } from './route.js';
 
 const COLOURS = ['--first', '--second'];
 const LINES_PIXELS = 150;
 const BARS_PIXELS = 76;
 
-/** With so few known values, a line would be too short to be seen. */
-const FEW = 12;
+/** A series with fewer samples also gets point markers, because its line may be too short to see. */
+const POINT_MARKER_THRESHOLD = 12;
 
 /**
- * Lines or bars over time, with the names of the lines and the values under the mouse beside the title.
+ * A line or bar chart over time. The caption shows the legend and the values under the pointer.
  *
  * @param {{label: string, times: !Array<number>, series: !Array<{name: string, values: !Array<?number>}>, format: function(number): string,
  *   bars: (boolean|undefined), onPick: ((function(number, number): void)|undefined)}} properties
- *   `times` are milliseconds since 1970, in equal steps. The chart calls `onPick` with a range that was dragged, or with that of the bar that
- *   was clicked
+ *   `times` are evenly spaced epoch milliseconds. `onPick` receives the time range of a drag selection or of a clicked bar.
  */
 export function Chart({ label, times, series, format, bars = false, onPick }) {
-  const box = useRef(null);
+  const container = useRef(null);
   const chart = useRef(null);
   const readout = useRef(null);
-  const newest = useRef(null);
-  newest.current = { times, series, format, bars, onPick };
+  const latestProps = useRef(null);
+  latestProps.current = { times, series, format, bars, onPick };
   const data = [times.map((ms) => ms / 1000), ...series.map((each) => each.values)];
   const names = series.map((each) => each.name).join('\n');
   const isDark = useDark();
   const inUtc = isInUtc();
 
-  // It is drawn with the title. Otherwise, all below would move down a moment later.
+  // Create the chart before the first paint, to avoid a layout shift.
   useLayoutEffect(() => {
-    const made = draw(box.current, data, newest, readout.current);
-    chart.current = made;
-    const resized = new ResizeObserver(() => made.setSize({ width: box.current.clientWidth, height: bars ? BARS_PIXELS : LINES_PIXELS }));
-    resized.observe(box.current);
+    const instance = draw(container.current, data, latestProps, readout.current);
+    chart.current = instance;
+    const resizeObserver = new ResizeObserver(() => instance.setSize({ width: container.current.clientWidth, height: bars ? BARS_PIXELS : LINES_PIXELS }));
+    resizeObserver.observe(container.current);
     return () => {
-      resized.disconnect();
-      made.destroy();
+      resizeObserver.disconnect();
+      instance.destroy();
     };
   }, [names, bars, isDark, inUtc]);
 
@@ -55,18 +54,18 @@ export function Chart({ label, times, series, format, bars = false, onPick }) {
       series.length > 1 && h('span', null, series.map((each, index) => h('span', { key: each.name, class: `line ${COLOURS[index].slice(2)}` }, each.name))),
       h('span', { class: 'readout', ref: readout }),
     ),
-    h('div', { ref: box, role: 'img', 'aria-label': `${label}. ${highest}` }),
+    h('div', { ref: container, role: 'img', 'aria-label': `${label}. ${highest}` }),
   );
 }
 
-/** Creates the chart in its box. `newest` has the properties as they are when something happens. */
-function draw(box, data, newest, readout) {
-  const { series, bars, onPick } = newest.current;
-  const colour = (name) => resolved(box, name);
-  const axis = { stroke: colour('--quiet'), grid: { stroke: colour('--line'), width: 1 }, ticks: { show: false }, font: `11px ${getComputedStyle(box).fontFamily}` };
+/** Creates the chart in `container`. Event handlers read the current properties from the ref `latestProps`. */
+function draw(container, data, latestProps, readout) {
+  const { series, bars, onPick } = latestProps.current;
+  const colour = (name) => resolveColour(container, name);
+  const axis = { stroke: colour('--muted'), grid: { stroke: colour('--line'), width: 1 }, ticks: { show: false }, font: `11px ${getComputedStyle(container).fontFamily}` };
   const plot = new uPlot(
     {
-      width: box.clientWidth,
+      width: container.clientWidth,
       height: bars ? BARS_PIXELS : LINES_PIXELS,
       padding: [10, 16, 0, 0],
       legend: { show: false },
@@ -75,7 +74,7 @@ function draw(box, data, newest, readout) {
       scales: { y: { range: (_, _low, high) => [0, high > 0 ? high * 1.1 : 10] } },
       axes: [
         { ...axis, grid: { show: false }, size: 26, space: bars ? 100 : 64, values: (_, ticks, _axis, _space, stepSeconds) => labelsOf(ticks, stepSeconds) },
-        { ...axis, size: 56, space: bars ? 18 : 30, values: (_, ticks) => ticks.map((tick) => newest.current.format(tick)) },
+        { ...axis, size: 56, space: bars ? 18 : 30, values: (_, ticks) => ticks.map((tick) => latestProps.current.format(tick)) },
       ],
       series: [
         {},
@@ -84,20 +83,20 @@ function draw(box, data, newest, readout) {
           stroke: colour(COLOURS[index]),
           fill: bars ? colour(COLOURS[index]) : colour(COLOURS[index]).replace(')', ', 0.07)'),
           width: bars ? 0 : 1.5,
-          points: { show: (self, line) => !bars && self.data[line].filter((value) => value !== null).length < FEW, size: 5 },
+          points: { show: (self, line) => !bars && self.data[line].filter((value) => value !== null).length < POINT_MARKER_THRESHOLD, size: 5 },
           paths: bars ? uPlot.paths.bars({ size: [0.75, 64], align: 1 }) : undefined,
         })),
       ],
-      hooks: { setSelect: [(self) => dragged(self, newest.current)], setCursor: [(self) => tell(self, newest.current, readout)] },
+      hooks: { setSelect: [(self) => handleDrag(self, latestProps.current)], setCursor: [(self) => updateReadout(self, latestProps.current, readout)] },
     },
     data,
-    box,
+    container,
   );
-  plot.over.addEventListener('click', () => clicked(plot, newest.current)); // uPlot swallows the click that ends a drag
+  plot.over.addEventListener('click', () => handleClick(plot, latestProps.current)); // uPlot swallows the click that ends a drag
   return plot;
 }
 
-/** Returns the texts of the time axis. A text has the day if it begins another one than today or the text before. */
+/** Returns the time axis labels. A label includes the date if it differs from that of the previous label, or, for the first, from today. */
 function labelsOf(ticks, stepSeconds) {
   let [last] = time(Date.now()).split(' ');
   return ticks.map((seconds) => {
@@ -112,7 +111,7 @@ function labelsOf(ticks, stepSeconds) {
   });
 }
 
-/** Returns which value is under the mouse; -1 if there is none. A bar begins at its time, and a point lies there. */
+/** Returns the index of the sample under the pointer, or -1. A bar starts at its timestamp, whereas a point is centered on it. */
 function indexAt(plot, { times, bars }) {
   if (plot.cursor.left < 0 || times.length < 2) {
     return -1;
@@ -121,15 +120,15 @@ function indexAt(plot, { times, bars }) {
   return Math.min(times.length - 1, bars ? Math.floor(steps) : Math.round(steps));
 }
 
-/** Writes the values under the mouse, without drawing the component again. */
-function tell(plot, properties, readout) {
+/** Displays the values under the pointer without re-rendering the component. */
+function updateReadout(plot, properties, readout) {
   const index = indexAt(plot, properties);
   const { times, series, format } = properties;
   const known = series.filter((each) => index >= 0 && each.values[index] !== null);
   readout.textContent = known.length > 0 ? `${time(times[index]).slice(0, 19)}: ${known.map((each) => `${format(each.values[index])} ${each.name}`).join(', ')}` : '';
 }
 
-function clicked(plot, properties) {
+function handleClick(plot, properties) {
   const { times, onPick } = properties;
   const index = indexAt(plot, properties);
   if (onPick && index >= 0) {
@@ -137,7 +136,7 @@ function clicked(plot, properties) {
   }
 }
 
-function dragged(plot, { onPick }) {
+function handleDrag(plot, { onPick }) {
   if (!onPick || plot.select.width === 0) {
     return;
   }
@@ -146,8 +145,8 @@ function dragged(plot, { onPick }) {
   plot.setSelect({ left: 0, width: 0, top: 0, height: 0 }, false);
 }
 
-/** Returns the value of a colour of the style sheet, as a canvas knows no variables. */
-function resolved(element, name) {
+/** Resolves a CSS colour variable, because a canvas does not support variables. */
+function resolveColour(element, name) {
   const probe = element.appendChild(document.createElement('i'));
   probe.style.color = `var(${name})`;
   const { color } = getComputedStyle(probe);
@@ -155,7 +154,7 @@ function resolved(element, name) {
   return color;
 }
 
-/** Whether the page is dark; the component is drawn again when this changes. */
+/** Returns whether dark mode is active, and re-renders the component when that changes. */
 function useDark() {
   const [query] = useState(() => matchMedia('(prefers-color-scheme: dark)'));
   const [isDark, setDark] = useState(query.matches);

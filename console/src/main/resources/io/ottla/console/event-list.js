@@ -1,32 +1,32 @@
-/** Events in a table. */
+/** The event table. */
 
-import { h } from './preact.js';
-import { Tombstone, addressOf, isTombstone } from './event.js';
+import { eventRef, isTombstone, Tombstone } from './event.js';
 import { textOf, time } from './format.js';
-import { refine } from './route.js';
+import { h } from './preact.js';
+import { updateQuery } from './route.js';
 
-/** A key or value is cut to this length in a table. */
-const SHOWN_CHARACTERS = 300;
+/** Keys and values are truncated to this length. */
+const MAX_DISPLAY_CHARACTERS = 300;
 
-/** Returns what is stored as the event's value, as one line. */
+/** Returns a single-line preview of the event's value. */
 function preview(event) {
   if (isTombstone(event)) {
     return h(Tombstone);
   }
   if (event.value_base64 !== undefined) {
-    const beginning = event.value_base64.slice(0, 4 * SHOWN_CHARACTERS);
-    const text = textOf(beginning, beginning.length < event.value_base64.length);
-    return text === null ? h('i', null, `bytes ${beginning.slice(0, SHOWN_CHARACTERS)}`) : cut(text);
+    const prefix = event.value_base64.slice(0, 4 * MAX_DISPLAY_CHARACTERS);
+    const text = textOf(prefix, prefix.length < event.value_base64.length);
+    return text === null ? h('i', null, `bytes ${prefix.slice(0, MAX_DISPLAY_CHARACTERS)}`) : truncate(text);
   }
-  const parts = cut(event.value ?? JSON.stringify(event.value_text ?? null)).split(/([{,]"[\w-]+":)/);
-  return parts.map((part, index) => (index % 2 === 0 ? part : h('span', { class: 'quiet' }, part))); // names step back behind values
+  const parts = truncate(event.value ?? JSON.stringify(event.value_text ?? null)).split(/([{,]"[\w-]+":)/);
+  return parts.map((part, index) => (index % 2 === 0 ? part : h('span', { class: 'muted' }, part))); // dim the field names
 }
 
-function cut(text) {
-  return text.length > SHOWN_CHARACTERS ? `${text.slice(0, SHOWN_CHARACTERS)}…` : text;
+function truncate(text) {
+  return text.length > MAX_DISPLAY_CHARACTERS ? `${text.slice(0, MAX_DISPLAY_CHARACTERS)}…` : text;
 }
 
-/** Events in a table; each opens in full. The heading has the first day, and a row shows its day only if it begins another one. */
+/** A table of events; clicking a row opens its details. The header shows the first date, and a row shows a date only when it changes. */
 export function EventList({ events, label }) {
   if (events.length === 0) {
     return null;
@@ -40,18 +40,18 @@ export function EventList({ events, label }) {
       'table',
       { class: 'events', 'aria-label': label },
       h('thead', null, h('tr', null, headings.map((name, index) => h('th', { scope: 'col', class: index === 3 ? 'number' : '' }, name)))),
-      h('tbody', null, events.map((event, index) => h(Row, { key: addressOf(event), event, dayBefore: dayAt(index - 1) }))),
+      h('tbody', null, events.map((event, index) => h(Row, { key: eventRef(event), event, previousDay: dayAt(index - 1) }))),
     ),
   );
 }
 
-function Row({ event, dayBefore }) {
+function Row({ event, previousDay }) {
   const [day, clock] = time(event.timestamp).split(' ');
   return h(
     'tr',
-    { onClick: () => refine({ event: addressOf(event) }) },
-    h('td', { class: 'time' }, h('span', { class: day === dayBefore ? 'unseen' : 'day' }, `${day} `), clock),
-    h('td', { class: 'text key', dir: 'auto' }, event.key_base64 === undefined ? cut(event.key ?? '') : h('i', null, `bytes ${event.key_base64}`)),
+    { onClick: () => updateQuery({ event: eventRef(event) }) },
+    h('td', { class: 'time' }, h('span', { class: day === previousDay ? 'visually-hidden' : 'day' }, `${day} `), clock),
+    h('td', { class: 'text key', dir: 'auto' }, event.key_base64 === undefined ? truncate(event.key ?? '') : h('i', null, `bytes ${event.key_base64}`)),
     h('td', { class: 'text value', dir: 'auto' }, preview(event)),
     h('td', { class: 'number' }, h('button', { type: 'button', class: 'plain link', 'aria-label': `Open event ${event.partition} / ${event.offset}` }, `${event.partition} / ${event.offset}`)),
   );

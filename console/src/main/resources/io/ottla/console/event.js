@@ -1,56 +1,56 @@
-/** One event in full. */
+/** The event details dialog. */
 
-import { h, useState } from './preact.js';
 import { isSignedIn, urlOf } from './api.js';
 import { bytes, time } from './format.js';
-import { indented, parseTree } from './json.js';
+import { parseTree, prettyPrint } from './json.js';
 import { useLive } from './live.js';
-import { mayOperate, mayProduce } from './rights.js';
-import { go, link } from './route.js';
+import { canOperate, canProduce } from './permissions.js';
+import { h, useState } from './preact.js';
+import { link, navigate } from './route.js';
 import { searchPage } from './search.js';
 import { Skip } from './skip.js';
-import { CopyButton, Dialog, Facts, Loaded, Section } from './ui.js';
+import { CopyButton, Dialog, Loaded, PropertyList, Section } from './ui.js';
 
-/** A longer text is shown in part until somebody asks for all of it. */
-const SHOWN_CHARACTERS = 20_000;
+/** Longer text is truncated until the user expands it. */
+const MAX_DISPLAY_CHARACTERS = 20_000;
 
-/** The events that `Produce` is to begin with, which may be too large for an address. */
+/** The event that prefills the `Produce` form. It is passed in memory because it may be too large for a URL. */
 let draft = null;
 
-/** Returns the event that is to be sent again, once; null if there is none. */
+/** Returns and clears the event to republish; null if there is none. */
 export function takeDraft() {
   const taken = draft;
   draft = null;
   return taken;
 }
 
-/** Returns whether an event has no value. The stored text `null` is a value, and comes as bytes. */
+/** Returns whether an event has no value. A stored literal `null` is not a tombstone, and is returned as Base64. */
 export function isTombstone(event) {
   return event.value === 'null';
 }
 
-/** What stands in place of a tombstone's value. */
+/** The placeholder for a tombstone's value. */
 export function Tombstone() {
   return h('i', null, 'none (a tombstone)');
 }
 
-/** Returns the name of an event in the address of a page: its partition and its offset. */
-export function addressOf(event) {
+/** Returns the reference to an event that is used in URLs: `partition-offset`. */
+export function eventRef(event) {
   return `${event.partition}-${event.offset}`;
 }
 
-/** A window with the event at an address. It never shows another event in place of one that is gone. */
-export function EventDialog({ address, cluster, topic, onClose }) {
-  const [partition, offset] = address.split('-');
+/** Shows the event that `reference` identifies. If it was deleted, shows an error rather than the next event. */
+export function EventDialog({ reference, cluster, topic, onClose }) {
+  const [partition, offset] = reference.split('-');
   const live = useLive(
     async (signal) => {
       const { events } = await searchPage({ cluster, topic, filters: { partition, offset }, cursor: null, limit: 1 }, signal);
-      if (events.length === 0 || addressOf(events[0]) !== address) {
+      if (events.length === 0 || eventRef(events[0]) !== reference) {
         throw new Error('There is no event at this offset. Retention or compaction may have removed it.');
       }
       return events[0];
     },
-    [address],
+    [reference],
     0,
   );
   return h(Dialog, { title: `${topic} · partition ${partition} · offset ${offset}`, onClose, isWide: true }, h(Loaded, { live }, (event) => h(Details, { event, cluster, topic })));
@@ -58,14 +58,14 @@ export function EventDialog({ address, cluster, topic, onClose }) {
 
 function Details({ event, cluster, topic }) {
   const [isSkipping, setSkipping] = useState(false);
-  const again = () => {
+  const republish = () => {
     draft = event;
-    go(['topic', cluster, topic, 'produce']);
+    navigate(['topic', cluster, topic, 'produce']);
   };
   const headers = event.header_list ?? Object.entries(event.headers ?? {}).map(([name, value]) => ({ name, value }));
   return [
-    h(Facts, {
-      facts: [
+    h(PropertyList, {
+      items: [
         ['Time', `${time(event.timestamp)} (${event.timestamp})`],
         ['Key', event.key_base64 !== undefined ? h('code', null, `bytes ${event.key_base64}`) : event.key === null || event.key === undefined ? h('i', null, 'none') : h('code', { dir: 'auto' }, event.key)],
         ...headers.map((header) => [`Header ${header.name}`, header.value === null ? h('i', null, 'none') : h('code', { dir: 'auto' }, header.value ?? `bytes ${header.value_base64}`)]),
@@ -76,20 +76,20 @@ function Details({ event, cluster, topic }) {
     h(
       'div',
       { class: 'actions' },
-      h(CopyButton, { text: new URL(link(['topic', cluster, topic], { event: addressOf(event) }), location.href).href }, 'Copy link'),
+      h(CopyButton, { text: new URL(link(['topic', cluster, topic], { event: eventRef(event) }), location.href).href }, 'Copy link'),
       h(CopyButton, { text: () => curlFor(event, cluster, topic) }, 'Copy as curl'),
-      mayProduce(cluster, topic) && h('button', { type: 'button', onClick: again }, 'Edit and send again'),
-      mayOperate() && h('button', { type: 'button', 'aria-expanded': isSkipping, onClick: () => setSkipping(!isSkipping) }, 'Skip for a group…'),
+      canProduce(cluster, topic) && h('button', { type: 'button', onClick: republish }, 'Edit and republish'),
+      canOperate() && h('button', { type: 'button', 'aria-expanded': isSkipping, onClick: () => setSkipping(!isSkipping) }, 'Skip for a group…'),
     ),
     isSkipping && h(Section, { title: 'Skip this event for a group' }, h(Skip, { cluster, topic, event })),
   ];
 }
 
-/** The value as a tree, as text and as bytes. */
+/** Shows the value as a JSON tree, text or a hex dump. */
 function Value({ event }) {
   const isJson = event.value !== undefined && event.value_base64 === undefined && event.value_text === undefined;
-  const forms = isJson ? ['tree', 'text', 'hex'] : ['text', 'hex'];
-  const [form, setForm] = useState(forms[0]);
+  const formats = isJson ? ['tree', 'text', 'hex'] : ['text', 'hex'];
+  const [format, setFormat] = useState(formats[0]);
   const content = contentOf(event);
   return h(
     'section',
@@ -101,13 +101,13 @@ function Value({ event }) {
       h(
         'div',
         { class: 'actions', role: 'group', 'aria-label': 'Show the value as' },
-        forms.map((name) => h('button', { key: name, type: 'button', 'aria-pressed': name === form, onClick: () => setForm(name) }, name)),
+        formats.map((name) => h('button', { key: name, type: 'button', 'aria-pressed': name === format, onClick: () => setFormat(name) }, name)),
         h(CopyButton, { text: () => new TextDecoder().decode(content) }, 'Copy'),
       ),
     ),
-    form === 'tree' && h('div', { class: 'tree' }, h(Tree, { node: parseTree(event.value), isOpen: true })),
-    form === 'text' && h(LongText, { text: isJson ? indented(event.value) : new TextDecoder().decode(content) }),
-    form === 'hex' && h(LongText, { text: hexOf(content) }),
+    format === 'tree' && h('div', { class: 'tree' }, h(Tree, { node: parseTree(event.value), isOpen: true })),
+    format === 'text' && h(LongText, { text: isJson ? prettyPrint(event.value) : new TextDecoder().decode(content) }),
+    format === 'hex' && h(LongText, { text: hexOf(content) }),
   );
 }
 
@@ -119,7 +119,7 @@ function contentOf(event) {
   return new TextEncoder().encode(event.value_text ?? event.value ?? '');
 }
 
-/** Returns 16 bytes in each line: position, bytes, and the characters that are ASCII. */
+/** Returns a hex dump of the first 1 MiB, with 16 bytes per line. */
 function hexOf(content) {
   const lines = [];
   for (let at = 0; at < Math.min(content.length, 1 << 20); at += 16) {
@@ -132,21 +132,21 @@ function hexOf(content) {
 }
 
 function LongText({ text }) {
-  const [isWhole, setWhole] = useState(false);
-  const isCut = text.length > SHOWN_CHARACTERS && !isWhole;
+  const [isExpanded, setExpanded] = useState(false);
+  const isTruncated = text.length > MAX_DISPLAY_CHARACTERS && !isExpanded;
   return [
-    h('pre', { dir: 'auto', tabIndex: 0 }, isCut ? `${text.slice(0, SHOWN_CHARACTERS)}…` : text),
-    isCut && h('button', { type: 'button', onClick: () => setWhole(true) }, `Show all (${bytes(text.length)})`),
+    h('pre', { dir: 'auto', tabIndex: 0 }, isTruncated ? `${text.slice(0, MAX_DISPLAY_CHARACTERS)}…` : text),
+    isTruncated && h('button', { type: 'button', onClick: () => setExpanded(true) }, `Show all (${bytes(text.length)})`),
   ];
 }
 
-/** A node of a JSON tree. What is below it is drawn once it is opened. */
+/** A node of a JSON tree. Its children are rendered only while it is expanded. */
 function Tree({ name, node, isOpen = false }) {
   const [opened, setOpened] = useState(isOpen);
   const [shown, setShown] = useState(200);
   const label = name === undefined ? '' : `${name}: `;
   if (node.kind !== 'object' && node.kind !== 'array') {
-    return h('div', { class: 'leaf' }, label, h('code', { class: node.kind, dir: 'auto' }, node.text.length > SHOWN_CHARACTERS ? `${node.text.slice(0, SHOWN_CHARACTERS)}…` : node.text));
+    return h('div', { class: 'leaf' }, label, h('code', { class: node.kind, dir: 'auto' }, node.text.length > MAX_DISPLAY_CHARACTERS ? `${node.text.slice(0, MAX_DISPLAY_CHARACTERS)}…` : node.text));
   }
   const count = node.items.length;
   return h(
@@ -158,7 +158,7 @@ function Tree({ name, node, isOpen = false }) {
   );
 }
 
-/** Returns the command that publishes the same event again. */
+/** Returns a curl command that republishes the event. */
 function curlFor(event, cluster, topic) {
   const fields = [`"topic":${JSON.stringify(topic)}`, `"cluster":${JSON.stringify(cluster)}`];
   for (const name of ['key', 'key_base64', 'value_text', 'value_base64', 'header_list', 'headers']) {

@@ -1,19 +1,19 @@
-/** The events of a topic: the newest first, found by what is in them, or as they arrive. */
+/** The event browser of a topic: latest events, search and live tail. */
 
-import { h, useEffect, useMemo, useRef, useState } from './preact.js';
 import { get, pathOf } from './api.js';
 import { Chart } from './chart.js';
 import { EventList } from './event-list.js';
 import { EventDialog } from './event.js';
-import { number, time, zoned } from './format.js';
+import { number, time, withTimeZone } from './format.js';
 import { useLive } from './live.js';
-import { refine, useRoute } from './route.js';
-import { exported, searchPage } from './search.js';
+import { h, useEffect, useMemo, useRef, useState } from './preact.js';
+import { updateQuery, useRoute } from './route.js';
+import { exportEvents, searchPage } from './search.js';
 import { Tail } from './tail.js';
-import { Check, Field, Notice, Refusal } from './ui.js';
+import { Checkbox, ErrorNotice, Field, Notice } from './ui.js';
 
 const FILTERS = ['key', 'text', 'header', 'pointer', 'equals', 'partition', 'offset', 'since', 'until'];
-const NAMES = {
+const LABELS = {
   key: 'Key',
   text: 'Text in the value',
   header: 'Header',
@@ -25,7 +25,7 @@ const NAMES = {
   until: 'Until',
 };
 
-/** The choices of the parameter `last`, in minutes. */
+/** The options for the `last` parameter, in minutes. */
 const RANGES = [
   { value: '', label: 'Any time' },
   { value: '15', label: 'Last 15 minutes' },
@@ -34,32 +34,32 @@ const RANGES = [
   { value: '10080', label: 'Last 7 days' },
 ];
 
-/** Returns the JSON pointer of a field such as `user.id`. A pointer stays as it is. */
+/** Converts a field path such as `user.id` to a JSON pointer. A JSON pointer is returned unchanged. */
 function pointerOf(field) {
   return field === '' || field.startsWith('/') ? field : `/${field.replaceAll('~', '~0').replaceAll('/', '~1').replaceAll('.', '/')}`;
 }
 
-/** The events of a topic, as the address says: `tail` follows them, `event` opens one, and the other parameters are filters. */
+/** The event browser. The URL parameter `tail` enables live tail, `event` opens an event, and the others are filters. */
 export function Events({ cluster, topic }) {
   const { query } = useRoute();
-  const asked = Object.fromEntries(FILTERS.map((name) => [name, query[name] ?? '']));
+  const urlFilters = Object.fromEntries(FILTERS.map((name) => [name, query[name] ?? '']));
   const last = RANGES.find((range) => range.value === query.last)?.value ?? '';
   const recent = useMemo(() => last && new Date(Date.now() - Number(last) * 60_000).toISOString(), [last]);
-  const filters = { ...asked, pointer: pointerOf(asked.pointer), since: asked.since || recent };
+  const filters = { ...urlFilters, pointer: pointerOf(urlFilters.pointer), since: urlFilters.since || recent };
   const isTail = query.tail === 'true';
   return [
     h(Volume, { cluster, topic, filters }),
-    h(Filters, { key: JSON.stringify([asked, query.utc]), filters: asked, last, isTail }),
+    h(Filters, { key: JSON.stringify([urlFilters, query.utc]), filters: urlFilters, last, isTail }),
     isTail
       ? h(Tail, { key: 'tail', cluster, topic, partition: filters.partition })
-      : h(Found, { key: `found ${JSON.stringify(filters)}`, cluster, topic, filters }),
-    query.event && h(EventDialog, { key: query.event, address: query.event, cluster, topic, onClose: () => refine({ event: '' }) }),
+      : h(SearchResults, { key: `found ${JSON.stringify(filters)}`, cluster, topic, filters }),
+    query.event && h(EventDialog, { key: query.event, reference: query.event, cluster, topic, onClose: () => updateQuery({ event: '' }) }),
   ];
 }
 
 /**
- * Counts the events of a topic by their time. While there are none in the second half, it asks for the first half alone. So a topic that is
- * silent for a long time does not look empty.
+ * Fetches a histogram of events over time. Unless `until` is set, the range is narrowed while its second half is empty, so that the chart
+ * of a long-idle topic remains readable.
  *
  * @param {string} topic
  * @param {!Object} query
@@ -78,13 +78,13 @@ async function volumeOf(topic, query, signal) {
   }
 }
 
-/** How many events there were over time. A bar that is clicked, or a range that is dragged, becomes the filters `since` and `until`. */
+/** The event histogram. Clicking a bar or dragging a range sets the `since` and `until` filters. */
 function Volume({ cluster, topic, filters }) {
   const { since, until, partition } = filters;
   const live = useLive((signal) => volumeOf(topic, { cluster, since, until, partition }, signal), [cluster, topic, since, until, partition], 10_000);
   const volume = live.value;
   if (!volume || volume.counts.every((count) => count === 0)) {
-    return null; // if the server refuses this, the search below says why
+    return null; // if the request failed, the search results show the error
   }
   const iso = (ms) => new Date(ms).toISOString();
   return h(Chart, {
@@ -93,7 +93,7 @@ function Volume({ cluster, topic, filters }) {
     series: [{ name: 'events', values: volume.counts }],
     format: number,
     bars: true,
-    onPick: (from, to) => refine({ since: iso(from), until: iso(to), last: '', tail: '' }),
+    onPick: (from, to) => updateQuery({ since: iso(from), until: iso(to), last: '', tail: '' }),
   });
 }
 
@@ -101,14 +101,14 @@ function Filters({ filters, last, isTail }) {
   const local = (text) => (/T.*Z$/.test(text) && Date.parse(text) ? time(Date.parse(text)) : text);
   const [typed, setTyped] = useState({ ...filters, since: local(filters.since), until: local(filters.until) });
   const [showsMore, setShowsMore] = useState(FILTERS.slice(2).some((name) => filters[name]));
-  const isUsed = last || FILTERS.some((name) => filters[name]);
+  const hasFilters = last || FILTERS.some((name) => filters[name]);
   const isCustom = filters.since || filters.until;
-  const field = (name, rest = {}) => h(Field, { label: NAMES[name], value: typed[name], onInput: (value) => setTyped({ ...typed, [name]: value }), ...rest });
+  const field = (name, rest = {}) => h(Field, { label: LABELS[name], value: typed[name], onInput: (value) => setTyped({ ...typed, [name]: value }), ...rest });
   const search = (event) => {
     event.preventDefault();
-    refine({ ...typed, since: zoned(typed.since), until: zoned(typed.until), tail: '' });
+    updateQuery({ ...typed, since: withTimeZone(typed.since), until: withTimeZone(typed.until), tail: '' });
   };
-  const clear = () => refine(Object.fromEntries([...FILTERS, 'last'].map((name) => [name, ''])));
+  const clear = () => updateQuery(Object.fromEntries([...FILTERS, 'last'].map((name) => [name, ''])));
   return h(
     'form',
     { class: 'filters', role: 'search', 'aria-label': 'Events', onSubmit: search },
@@ -119,12 +119,12 @@ function Filters({ filters, last, isTail }) {
       isCompact: true,
       options: isCustom ? [...RANGES, 'Custom'] : RANGES,
       value: isCustom ? 'Custom' : last,
-      onInput: (minutes) => refine({ ...typed, last: minutes, since: '', until: '', tail: '' }),
+      onInput: (minutes) => updateQuery({ ...typed, last: minutes, since: '', until: '', tail: '' }),
     }),
     h('button', { type: 'submit', class: 'main' }, 'Search'),
-    isUsed && h('button', { type: 'button', onClick: clear }, 'Clear'),
+    hasFilters && h('button', { type: 'button', onClick: clear }, 'Clear'),
     h('button', { type: 'button', class: 'plain link', 'aria-expanded': showsMore, onClick: () => setShowsMore(!showsMore) }, 'More filters'),
-    h(Check, { label: 'Follow new events', checked: isTail, onInput: (checked) => refine({ tail: checked ? 'true' : '' }) }),
+    h(Checkbox, { label: 'Follow new events', checked: isTail, onInput: (checked) => updateQuery({ tail: checked ? 'true' : '' }) }),
     showsMore &&
       h(
         'div',
@@ -140,24 +140,24 @@ function Filters({ filters, last, isTail }) {
   );
 }
 
-/** What a search has found so far. It asks the server piece by piece, so that it shows its progress and can be stopped. */
-function Found({ cluster, topic, filters }) {
+/** Search results. They are fetched page by page, so that the search can report progress and be cancelled. */
+function SearchResults({ cluster, topic, filters }) {
   const [state, setState] = useState({ events: [], cursor: undefined, scanned: 0, remaining: null, isRunning: true, problem: null });
-  const stopped = useRef(new AbortController());
+  const abortController = useRef(new AbortController());
 
-  const search = async (from, wanted) => {
-    stopped.current = new AbortController();
-    const { signal } = stopped.current;
+  const search = async (from, targetCount) => {
+    abortController.current = new AbortController();
+    const { signal } = abortController.current;
     let { events, cursor, scanned } = from;
     setState({ ...from, isRunning: true, problem: null });
     try {
       do {
-        const page = await searchPage({ cluster, topic, filters, cursor, limit: wanted - events.length }, signal);
+        const page = await searchPage({ cluster, topic, filters, cursor, limit: targetCount - events.length }, signal);
         events = [...events, ...page.events];
         cursor = page.cursor ?? null;
         scanned += page.scanned_events;
-        setState({ events, cursor, scanned, remaining: page.remaining_events, isRunning: cursor !== null && events.length < wanted, problem: null });
-      } while (cursor !== null && events.length < wanted && !signal.aborted);
+        setState({ events, cursor, scanned, remaining: page.remaining_events, isRunning: cursor !== null && events.length < targetCount, problem: null });
+      } while (cursor !== null && events.length < targetCount && !signal.aborted);
     } catch (problem) {
       if (problem.name !== 'AbortError') {
         setState((last) => ({ ...last, isRunning: false, problem }));
@@ -165,12 +165,12 @@ function Found({ cluster, topic, filters }) {
     }
   };
   const stop = () => {
-    stopped.current.abort();
+    abortController.current.abort();
     setState((last) => ({ ...last, isRunning: false }));
   };
   useEffect(() => {
     search(state, 50);
-    return () => stopped.current.abort();
+    return () => abortController.current.abort();
   }, []);
 
   const { events, cursor, scanned, remaining, isRunning, problem } = state;
@@ -179,12 +179,12 @@ function Found({ cluster, topic, filters }) {
       h(
         'p',
         { class: 'progress', role: 'status' },
-        h('progress', { value: scanned, max: scanned + (remaining ?? 0) || 1, 'aria-label': 'Progress of the search' }),
+        h('progress', { value: scanned, max: scanned + (remaining ?? 0) || 1, 'aria-label': 'Search progress' }),
         `${number(scanned)} events searched`,
         h('button', { type: 'button', onClick: stop }, 'Stop'),
       ),
-    h(Refusal, { problem, retry: () => search(state, events.length + 50) }),
-    h(EventList, { events, label: filters.offset ? 'Events from an offset on' : 'Events, the newest first' }),
+    h(ErrorNotice, { problem, retry: () => search(state, events.length + 50) }),
+    h(EventList, { events, label: filters.offset ? 'Events in offset order' : 'Events, newest first' }),
     !isRunning && !problem && events.length === 0 && h('p', { class: 'empty' }, cursor === null ? 'No events.' : 'Nothing found so far.'),
     !isRunning &&
       h(
@@ -196,24 +196,24 @@ function Found({ cluster, topic, filters }) {
   ];
 }
 
-/** Saves everything that the filters let through as a file of lines. */
+/** Downloads all events that match the filters as NDJSON. */
 function Export({ cluster, topic, filters }) {
-  const [state, setState] = useState({ count: 0, isRunning: false, problem: null, isCut: false });
+  const [state, setState] = useState({ count: 0, isRunning: false, problem: null, isTruncated: false });
   const save = async () => {
-    setState({ count: 0, isRunning: true, problem: null, isCut: false });
+    setState({ count: 0, isRunning: true, problem: null, isTruncated: false });
     try {
-      const { blob, count, isCut } = await exported({ cluster, topic, filters }, (soFar) => setState((last) => ({ ...last, count: soFar })));
+      const { blob, count, isTruncated } = await exportEvents({ cluster, topic, filters }, (soFar) => setState((last) => ({ ...last, count: soFar })));
       const link = Object.assign(document.createElement('a'), { href: URL.createObjectURL(blob), download: `${topic}.ndjson` });
       link.click();
       URL.revokeObjectURL(link.href);
-      setState({ count, isRunning: false, problem: null, isCut });
+      setState({ count, isRunning: false, problem: null, isTruncated });
     } catch (problem) {
-      setState({ count: 0, isRunning: false, problem, isCut: false });
+      setState({ count: 0, isRunning: false, problem, isTruncated: false });
     }
   };
   return [
     h('button', { type: 'button', disabled: state.isRunning, onClick: save }, state.isRunning ? `Saving, ${number(state.count)} so far…` : 'Save as NDJSON'),
-    state.isCut && h(Notice, { kind: 'warning' }, `Only the newest ${number(state.count)} events were saved: a page holds no more. Use the range, or the command line.`),
-    h(Refusal, { problem: state.problem }),
+    state.isTruncated && h(Notice, { kind: 'warning' }, `Only the newest ${number(state.count)} events were saved, because the export size limit was reached. Narrow the time range, or use the CLI.`),
+    h(ErrorNotice, { problem: state.problem }),
   ];
 }

@@ -1,22 +1,22 @@
-/** Numbers, sizes and times as people read them. */
+/** Display formatting for numbers, sizes and times. */
 
 import { isInUtc } from './route.js';
 
-const WHOLE = new Intl.NumberFormat('en');
-const SHORT = new Intl.NumberFormat('en', { notation: 'compact', maximumFractionDigits: 1 });
+const INTEGER_FORMAT = new Intl.NumberFormat('en');
+const COMPACT_FORMAT = new Intl.NumberFormat('en', { notation: 'compact', maximumFractionDigits: 1 });
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
 
-/** Returns a whole number with separators; a dash if there is none. */
+/** Formats an integer with thousands separators, or a missing value as a dash. */
 export function number(value) {
-  return value === null || value === undefined ? '–' : WHOLE.format(value);
+  return value === null || value === undefined ? '–' : INTEGER_FORMAT.format(value);
 }
 
 /** Returns a number with its noun: “1 event”, “2 events”. */
-export function counted(count, noun) {
+export function pluralize(count, noun) {
   return `${number(count)} ${noun}${count === 1 ? '' : 's'}`;
 }
 
-/** Returns milliseconds roughly, such as “5 min”; a dash for null. */
+/** Formats milliseconds as an approximate age, such as “5 min”, or null as a dash. */
 export function age(ms) {
   if (ms === null) {
     return '–';
@@ -25,14 +25,14 @@ export function age(ms) {
   return `${number(Math.max(0, Math.round(ms / size)))} ${unit}`;
 }
 
-/** Returns the name by which people know a member of a group. */
+/** Returns the display name of a group member. */
 export function memberName(member) {
   return member.client_id || `consumer ${member.member_id}`;
 }
 
-/** Returns a rate with at most two digits after the point. */
+/** Formats a rate with at most two decimal places. */
 export function rate(value) {
-  return value === null || value === undefined ? '–' : value < 10 ? String(Math.round(value * 100) / 100) : SHORT.format(value);
+  return value === null || value === undefined ? '–' : value < 10 ? String(Math.round(value * 100) / 100) : COMPACT_FORMAT.format(value);
 }
 
 /** Returns a number of bytes in the largest unit that fits. */
@@ -41,15 +41,15 @@ export function bytes(value) {
     return '–';
   }
   let unit = 0;
-  let left = value;
-  while (left >= 1024 && unit < UNITS.length - 1) {
-    left /= 1024;
+  let scaled = value;
+  while (scaled >= 1024 && unit < UNITS.length - 1) {
+    scaled /= 1024;
     unit++;
   }
-  return `${unit === 0 || left >= 100 ? Math.round(left) : left.toFixed(1)} ${UNITS[unit]}`;
+  return `${unit === 0 || scaled >= 100 ? Math.round(scaled) : scaled.toFixed(1)} ${UNITS[unit]}`;
 }
 
-/** Returns a time in milliseconds since 1970 as ISO 8601 without a zone: the reader's own, or UTC if the page's address says so. */
+/** Formats epoch milliseconds as a date and time without a zone suffix, in local time or, if the URL selects it, in UTC. */
 export function time(ms) {
   const date = new Date(ms);
   if (Number.isNaN(date.getTime())) {
@@ -59,34 +59,34 @@ export function time(ms) {
   return (isInUtc() || Number.isNaN(local.getTime()) ? date : local).toISOString().slice(0, -1).replace('T', ' ');
 }
 
-/** Returns a time that somebody has typed. If it has no zone, it gets the one in which `time` shows times. */
-export function zoned(text) {
-  const isWithout = /^\s*\d{4}-\d\d-\d\d[ T]\d\d:\d\d(:\d\d([.,]\d+)?)?\s*$/.test(text);
+/** Interprets a user-entered time without a zone in the display time zone. Other input is returned unchanged. */
+export function withTimeZone(text) {
+  const lacksZone = /^\s*\d{4}-\d\d-\d\d[ T]\d\d:\d\d(:\d\d([.,]\d+)?)?\s*$/.test(text);
   const date = new Date(`${text.trim().replace(' ', 'T').replace(',', '.')}${isInUtc() ? 'Z' : ''}`);
-  return isWithout && !Number.isNaN(date.getTime()) ? date.toISOString() : text;
+  return lacksZone && !Number.isNaN(date.getTime()) ? date.toISOString() : text;
 }
 
 /**
- * Returns bytes as the text that they are.
+ * Decodes Base64-encoded bytes as text.
  *
  * @param {string} base64
- * @param {boolean=} isBeginning whether the rest of the bytes was left out
- * @return {?string} null if they are not text in UTF-8
+ * @param {boolean=} isPrefix whether the input is truncated, and may end within a character
+ * @return {?string} null if the bytes are not UTF-8 text
  */
-export function textOf(base64, isBeginning = false) {
+export function textOf(base64, isPrefix = false) {
   const content = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
   try {
-    const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(content, { stream: isBeginning });
+    const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(content, { stream: isPrefix });
     return /[\x00-\x08\x0e-\x1f]/.test(text) ? null : text;
   } catch {
     return null;
   }
 }
 
-/** Returns a duration in the largest unit that fits; -1 means without limit. */
+/** Formats a duration in the largest unit that fits; -1 means unlimited. */
 export function duration(ms) {
   if (ms === -1) {
-    return 'without limit';
+    return 'unlimited';
   }
   const units = [
     ['day', 86_400_000],

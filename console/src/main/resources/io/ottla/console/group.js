@@ -1,19 +1,19 @@
-/** One consumer group: its members, and how far they are. */
+/** The consumer group view: members, offsets and lag. */
 
-import { h, useState } from './preact.js';
-import { change, get, pathOf } from './api.js';
-import { age, counted, memberName, number } from './format.js';
+import { get, pathOf, sendJson } from './api.js';
+import { age, memberName, number, pluralize } from './format.js';
 import { statusOf } from './groups.js';
 import { useAction, useLive } from './live.js';
+import { canOperate } from './permissions.js';
+import { h, useState } from './preact.js';
 import { ResetDialog } from './reset.js';
-import { mayOperate } from './rights.js';
-import { go, link } from './route.js';
+import { link, navigate } from './route.js';
 import { Rows, Table } from './table.js';
 import { LagHistory } from './traffic.js';
-import { Badge, Check, DeleteDialog, DeleteSection, Loaded, Section, Stats, View } from './ui.js';
+import { Badge, Checkbox, DeleteDialog, DeleteSection, Loaded, Section, Stats, View } from './ui.js';
 
-/** So many partitions need no search. */
-const FEW = 12;
+/** The partition table has a search box only above this row count. */
+const SEARCH_THRESHOLD = 12;
 
 /** A group with its lag in each partition. */
 export function Group({ cluster, name }) {
@@ -27,14 +27,14 @@ export function Group({ cluster, name }) {
     View,
     {
       title: `Group ${name}`,
-      actions: mayOperate() && h('button', { type: 'button', disabled: !live.value, onClick: () => setDialog('reset') }, 'Reset offsets'),
+      actions: canOperate() && h('button', { type: 'button', disabled: !live.value, onClick: () => setDialog('reset') }, 'Reset offsets'),
     },
     h(Loaded, { live }, (group) => [
       h(Summary, { group }),
       h(LagHistory, { cluster, group: name }),
       h(Section, { title: 'Members' }, h(Members, { group })),
-      h(Section, { title: 'Partitions' }, h(Table, { label: 'Partitions', columns: columnsOf(group), rows: group.partitions, keyOf, first: '-lag', search: group.partitions.length > FEW ? keyOf : undefined, empty: 'The group has read nothing yet.' })),
-      mayOperate() && h(DeleteSection, { what: 'group', onClick: () => setDialog('delete') }, 'Deleting a group deletes its committed offsets.'),
+      h(Section, { title: 'Partitions' }, h(Table, { label: 'Partitions', columns: columnsOf(group), rows: group.partitions, keyOf, defaultSort: '-lag', search: group.partitions.length > SEARCH_THRESHOLD ? keyOf : undefined, empty: 'This group has not consumed any events yet.' })),
+      canOperate() && h(DeleteSection, { resource: 'group', onClick: () => setDialog('delete') }, 'Deleting a group deletes its committed offsets.'),
       dialog === 'reset' && h(ResetDialog, { cluster, group, onClose: close }),
     ]),
     dialog === 'delete' && h(DeleteGroup, { cluster, name, onClose: () => setDialog('') }),
@@ -74,7 +74,7 @@ function columnsOf({ cluster, group, members }) {
   ];
 }
 
-/** The active members by name, and the inactive ones on demand. */
+/** Lists the active members by name, and optionally the inactive ones. */
 function Members({ group }) {
   const [showsAll, setShowsAll] = useState(false);
   const lags = new Map(group.partitions.map((each) => [keyOf(each), each.lag]));
@@ -92,7 +92,7 @@ function Members({ group }) {
   ];
   return [
     rows.length > 0 ? h(Rows, { label: 'Members', columns, rows, keyOf: (member) => member.member_id }) : h('p', { class: 'empty' }, 'This group has no active member.'),
-    inactive > 0 && h(Check, { label: `Show ${counted(inactive, 'inactive member')}`, checked: showsAll, onInput: setShowsAll }),
+    inactive > 0 && h(Checkbox, { label: `Show ${pluralize(inactive, 'inactive member')}`, checked: showsAll, onInput: setShowsAll }),
   ];
 }
 
@@ -107,9 +107,9 @@ function partitionsOf({ assignment }) {
 
 function DeleteGroup({ cluster, name, onClose }) {
   const [remove, state] = useAction(async () => {
-    await change('DELETE', `${pathOf('group', name)}?cluster=${encodeURIComponent(cluster)}`);
+    await sendJson('DELETE', `${pathOf('group', name)}?cluster=${encodeURIComponent(cluster)}`);
     onClose();
-    go(['groups'], { cluster });
+    navigate(['groups'], { cluster });
   });
-  return h(DeleteDialog, { what: 'group', name, run: remove, state, onClose }, h('p', null, 'Its committed offsets are deleted. A new consumer of this group starts as if it had never read.'));
+  return h(DeleteDialog, { resource: 'group', name, run: remove, state, onClose }, h('p', null, 'Its committed offsets are deleted. A new consumer of this group begins at its configured start position.'));
 }

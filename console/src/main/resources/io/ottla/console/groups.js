@@ -1,18 +1,18 @@
-/** Lists of consumer groups: those with consumers first, and the slowest first among them. */
+/** Consumer group lists, with active groups first and then by descending lag. */
 
-import { h } from './preact.js';
 import { get } from './api.js';
 import { age, number } from './format.js';
 import { useLive } from './live.js';
-import { link, refine, useRoute } from './route.js';
-import { Table, clusterColumn } from './table.js';
-import { Badge, Check, Loaded, View } from './ui.js';
+import { h } from './preact.js';
+import { link, updateQuery, useRoute } from './route.js';
+import { clusterColumn, Table } from './table.js';
+import { Badge, Checkbox, Loaded, View } from './ui.js';
 
-/** A group is behind once an event has waited for so long. A count says little, as topics differ in their rates. */
+/** A group is behind once its oldest uncommitted event is this old. Age is used instead of a count because topics differ in throughput. */
 const BEHIND_MS = 60_000;
 
 /**
- * Returns how a group is doing.
+ * Returns the status badge of a group.
  *
  * @param {{members: number, lag: ?number, lag_ms: ?number, recent_lags: !Array<number>}} group `members` counts the active ones
  * @return {{tone: string, text: string}}
@@ -34,26 +34,26 @@ export function statusOf({ members, lag, lag_ms: lagMs, recent_lags: recent }) {
   return { tone: 'warning', text: growth > 0 ? 'Falling behind' : growth < 0 ? 'Catching up' : 'Behind' };
 }
 
-/** Returns the groups in the order in which they need a look: behind, reading, without consumers. */
+/** Sorts groups by urgency: lagging groups, then other active groups, then groups without consumers. */
 export function byUrgency(groups) {
   const rank = (group) => (group.members === 0 ? 2 : statusOf(group).tone === 'warning' ? 0 : 1);
   return [...groups].sort((one, other) => rank(one) - rank(other) || other.lag - one.lag);
 }
 
-/** The lag of the last minutes as a small line, on a scale from zero. */
+/** A sparkline of the recent lag, on a zero-based scale. */
 function Trend({ group }) {
   const lags = group.recent_lags;
-  const highest = Math.max(100, ...lags); // a few events are no mountain
+  const highest = Math.max(100, ...lags); // a minimum scale keeps a small lag from looking like a spike
   const points = lags.map((lag, index) => `${(64 * index) / (lags.length - 1)},${18 - (16 * lag) / highest}`).join(' ');
   const label = `from ${number(lags[0])} to ${number(lags[lags.length - 1])}`;
   return lags.length > 1 && h('svg', { class: `trend ${statusOf(group).tone}`, role: 'img', 'aria-label': label }, h('polyline', { points }));
 }
 
-/** The columns that every list of groups has. */
+/** The columns common to all group lists. */
 export const GROUP_COLUMNS = [
   { name: 'group', value: (group) => group.group, show: (group) => h('a', { href: link(['group', group.cluster, group.group]) }, group.group) },
   { name: 'status', value: (group) => statusOf(group).text, show: (group) => h(Badge, statusOf(group)) },
-  { name: 'lag', isNumber: true, value: (group) => group.lag, show: (group) => h('span', { class: group.members ? '' : 'quiet' }, number(group.lag)) },
+  { name: 'lag', isNumber: true, value: (group) => group.lag, show: (group) => h('span', { class: group.members ? '' : 'muted' }, number(group.lag)) },
   { name: 'trend', isMinor: true, value: (group) => group.lag - (group.recent_lags[0] ?? group.lag), show: (group) => group.members > 0 && h(Trend, { group }) },
 ];
 
@@ -70,7 +70,7 @@ export function Groups() {
   return h(View, { title: cluster ? `Groups of ${cluster}` : 'Groups' }, h(GroupList, { cluster }));
 }
 
-/** The groups of a cluster or of all clusters. With a topic, it has the groups that read it, and their lags in it. */
+/** Lists the groups of one or all clusters. With `topic`, lists only the groups that consume it, with their lag in that topic. */
 export function GroupList({ cluster, topic = '' }) {
   const { all = '' } = useRoute().query;
   const live = useLive((signal) => get('/group', { cluster, topic, all, view: 'summary' }, signal), [cluster, topic, all]);
@@ -83,9 +83,9 @@ export function GroupList({ cluster, topic = '' }) {
         rows: byUrgency(groups),
         keyOf: (group) => `${group.cluster}/${group.group}`,
         search: (group) => `${group.group} ${group.topics.join(' ')}`,
-        empty: topic ? 'No group reads this topic.' : 'There is no group yet. A consumer makes one when it reads.',
+        empty: topic ? 'No group reads this topic.' : 'No consumer groups yet. A group is created when its first consumer joins.',
       },
-      h(Check, { label: 'Show inactive consumers without a group', checked: all === 'true', onInput: (checked) => refine({ all: checked ? 'true' : '' }) }),
+      h(Checkbox, { label: 'Show inactive consumers without a group', checked: all === 'true', onInput: (checked) => updateQuery({ all: checked ? 'true' : '' }) }),
     ),
   );
 }

@@ -1,6 +1,6 @@
 /**
- * JSON as text. JavaScript's own numbers lose digits beyond 2^53, and its objects lose repeated names, so the values of events stay the
- * texts that the server sent.
+ * Lossless JSON handling. `JSON.parse` loses precision above 2^53 and drops duplicate keys, so event values are kept as the raw text that
+ * the server sent.
  */
 
 const TOKEN = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+/gy;
@@ -23,10 +23,10 @@ function* tokens(text) {
 }
 
 /**
- * Parses an answer, or a line, in which the `value` of each event becomes the text of its JSON.
+ * Parses a response or an NDJSON line, keeping the `value` of each event as raw JSON text.
  *
  * @param {string} text
- * @param {number} depth how many objects and lists an event is in: 2 in an answer with `events`, 0 in a line
+ * @param {number} depth the nesting depth of the events: 2 in a response with `events`, 0 in an NDJSON line
  */
 export function parseEvents(text, depth) {
   let result = '';
@@ -63,7 +63,7 @@ export function parseEvents(text, depth) {
  */
 let JsonNode;
 
-/** Parses a valid JSON text to a tree that keeps everything. */
+/** Parses valid JSON into a tree that preserves number literals and duplicate keys. */
 export function parseTree(text) {
   const all = tokens(text);
   const next = () => all.next().value.text;
@@ -91,8 +91,8 @@ export function parseTree(text) {
   return parse(next());
 }
 
-/** Returns the same JSON with a line for each item. */
-export function indented(text) {
+/** Pretty-prints JSON without changing its tokens. */
+export function prettyPrint(text) {
   const out = [];
   let level = 0;
   let previous = '';

@@ -1,75 +1,75 @@
-/** State that follows the server. */
+/** Hooks for polling server state and for running user actions. */
 
 import { useCallback, useEffect, useRef, useState } from './preact.js';
 
 /**
- * Loads something again and again while the page is visible, one request at a time. After a failure, the last value stays.
+ * Polls `load` while the page is visible, one request at a time. The last value is kept after a failure.
  *
  * @param {function(!AbortSignal): !Promise<?>} load
- * @param {!Array<?>} inputs what `load` depends on; a change loads at once and forgets the last value
- * @param {number=} everyMs the pause between two loads; 0 loads once
+ * @param {!Array<?>} inputs the dependencies of `load`; a change discards the value and reloads immediately
+ * @param {number=} intervalMs the delay between loads; 0 disables periodic polling
  * @return {{value: ?, problem: ?Error, isLoading: boolean, reload: function(): void}}
  */
-export function useLive(load, inputs, everyMs = 5000) {
+export function useLive(load, inputs, intervalMs = 5000) {
   const [state, setState] = useState({ value: null, problem: null, isLoading: true });
-  const wake = useRef(() => {});
+  const pollRef = useRef(() => {});
   useEffect(() => {
-    const ended = new AbortController();
+    const abortController = new AbortController();
     let timer = 0;
     let isBusy = false;
-    let isWanted = false;
+    let isReloadPending = false;
     setState({ value: null, problem: null, isLoading: true });
-    const turn = async () => {
+    const poll = async () => {
       clearTimeout(timer);
       if (isBusy) {
-        isWanted = true;
+        isReloadPending = true;
         return;
       }
       isBusy = true;
       do {
-        isWanted = false;
+        isReloadPending = false;
         try {
-          const value = await load(ended.signal);
-          if (!ended.signal.aborted) {
+          const value = await load(abortController.signal);
+          if (!abortController.signal.aborted) {
             setState({ value, problem: null, isLoading: false });
           }
         } catch (problem) {
-          if (!ended.signal.aborted) {
+          if (!abortController.signal.aborted) {
             setState((last) => ({ value: last.value, problem, isLoading: false }));
           }
         }
-      } while (isWanted && !ended.signal.aborted);
+      } while (isReloadPending && !abortController.signal.aborted);
       isBusy = false;
-      if (everyMs > 0 && !document.hidden && !ended.signal.aborted) {
-        timer = setTimeout(turn, everyMs);
+      if (intervalMs > 0 && !document.hidden && !abortController.signal.aborted) {
+        timer = setTimeout(poll, intervalMs);
       }
     };
-    const shown = () => (document.hidden ? clearTimeout(timer) : turn());
-    wake.current = turn;
-    document.addEventListener('visibilitychange', shown);
-    turn();
+    const onVisibilityChange = () => (document.hidden ? clearTimeout(timer) : poll());
+    pollRef.current = poll;
+    document.addEventListener('visibilitychange', onVisibilityChange);
+    poll();
     return () => {
-      ended.abort();
+      abortController.abort();
       clearTimeout(timer);
-      document.removeEventListener('visibilitychange', shown);
+      document.removeEventListener('visibilitychange', onVisibilityChange);
     };
   }, inputs);
-  const reload = useCallback(() => wake.current(), []);
+  const reload = useCallback(() => pollRef.current(), []);
   return { value: state.value, problem: state.problem, isLoading: state.isLoading, reload };
 }
 
 /**
- * Runs an action of the user, one at a time.
+ * Wraps an asynchronous user action, and tracks its progress and error.
  *
  * @param {function(...?): !Promise<?>} action
  * @return {!Array<?>} a function that runs the action with its arguments, and the state: `{isRunning: boolean, problem: ?Error}`
  */
 export function useAction(action) {
   const [state, setState] = useState({ isRunning: false, problem: null });
-  const run = async (...given) => {
+  const run = async (...args) => {
     setState({ isRunning: true, problem: null });
     try {
-      await action(...given);
+      await action(...args);
       setState({ isRunning: false, problem: null });
     } catch (problem) {
       setState({ isRunning: false, problem });

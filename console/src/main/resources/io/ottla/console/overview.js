@@ -1,27 +1,27 @@
-/** The first view. It says whether all is well, what flows, and who is behind. */
+/** The landing page: health, throughput and consumer lag. */
 
-import { h, useState } from './preact.js';
-import { Alerts, disksNow } from './alerts.js';
-import { change, get, pathOf } from './api.js';
+import { Alerts, fetchDisks } from './alerts.js';
+import { get, pathOf, sendJson } from './api.js';
 import { Durability } from './cluster.js';
-import { bytes, counted, duration, number, rate } from './format.js';
-import { GROUP_COLUMNS, byUrgency, statusOf } from './groups.js';
+import { bytes, duration, number, pluralize, rate } from './format.js';
+import { byUrgency, GROUP_COLUMNS, statusOf } from './groups.js';
 import { useAction, useLive } from './live.js';
-import { mayOperate } from './rights.js';
-import { go, link } from './route.js';
-import { SetAside } from './set-aside.js';
+import { canOperate } from './permissions.js';
+import { h, useState } from './preact.js';
+import { QuarantinedDirectories } from './quarantine.js';
+import { link, navigate } from './route.js';
 import { Rows } from './table.js';
 import { CreateTopic, TOPIC_COLUMNS } from './topics.js';
 import { TotalTraffic } from './traffic.js';
-import { Badge, Dialog, Facts, Field, Form, Limit, Loaded, Notice, Section, Stats, Verdict, View } from './ui.js';
+import { Badge, Dialog, Field, Form, HealthStatus, LimitField, Loaded, Notice, PropertyList, Section, Stats, View } from './ui.js';
 
-/** So many groups and topics are listed. */
-const SHOWN = 6;
+/** The maximum number of groups and of topics listed. */
+const MAX_ROWS = 6;
 
-/** After a day without consumers, a group is no news any more, as in the alerts for Prometheus. */
+/** A group without consumers for a day is considered abandoned and is no longer reported. Matches the Prometheus alert rule. */
 const ABANDONED_MS = 86_400_000;
 
-/** Each part loads by itself, so a cluster without a leader still shows its brokers. */
+/** Each section loads independently, so a cluster without a leader still shows its brokers. */
 export function Overview() {
   const [dialog, setDialog] = useState('');
   const live = useLive(async (signal) => {
@@ -30,19 +30,19 @@ export function Overview() {
   }, []);
   const topics = useLive(async (signal) => (await get('/topic', { view: 'summary' }, signal)).topics.filter((topic) => !topic.internal), []);
   const groups = useLive(async (signal) => byUrgency((await get('/group', { view: 'summary' }, signal)).groups), []);
-  const create = (what, kind) => mayOperate() && h('button', { type: 'button', class: kind, onClick: () => setDialog(what) }, `Create a ${what}`);
+  const create = (resource, kind) => canOperate() && h('button', { type: 'button', class: kind, onClick: () => setDialog(resource) }, `Create a ${resource}`);
   return h(
     View,
     { title: 'Overview', actions: create('topic', 'main') },
-    h('div', { class: 'verdicts' }, h(Alerts), h(GroupVerdicts, { groups: groups.value ?? [] })),
-    h(Loaded, { live }, ({ clusters, offline: notServed = [], nodes, moves }) => [
-      notServed.map((lost) => h(Notice, { kind: 'error', key: lost.log_directory }, `The cluster ${lost.name ?? `in ${lost.log_directory}`} is not served (${lost.state}). ${lost.reason ?? ''}`)),
+    h('div', { class: 'health-summary' }, h(Alerts), h(GroupHealth, { groups: groups.value ?? [] })),
+    h(Loaded, { live }, ({ clusters, offline = [], nodes, moves }) => [
+      offline.map((cluster) => h(Notice, { kind: 'error', key: cluster.log_directory }, `The cluster ${cluster.name ?? `in ${cluster.log_directory}`} is offline (${cluster.state}). ${cluster.reason ?? ''}`)),
       clusters.map((cluster) => h(Durability, { key: cluster.name, cluster })),
       clusters.length > 0 && h(Loaded, { live: topics }, (all) => h(Activity, { clusters, topics: all, groups })),
       h(
         Section,
         { title: 'Clusters', actions: create('cluster', 'plain link') },
-        clusters.length === 0 && h('p', { class: 'empty' }, 'There is no cluster yet. Create a topic, and Ottla creates the cluster “main” with it.'),
+        clusters.length === 0 && h('p', { class: 'empty' }, 'No clusters yet. Creating the first topic also creates the cluster “main”.'),
         h('div', { class: 'cards' }, clusters.map((cluster) => h(ClusterCard, { key: cluster.cluster_id, cluster }))),
       ),
       nodes.length > 1 && h(Nodes, { nodes, moves }),
@@ -53,22 +53,22 @@ export function Overview() {
   );
 }
 
-function GroupVerdicts({ groups }) {
+function GroupHealth({ groups }) {
   const behind = groups.filter((group) => statusOf(group).tone === 'warning');
   const stopped = groups.filter((group) => group.members === 0 && group.lag > 0 && group.idle_ms < ABANDONED_MS);
   return [
-    behind.length > 0 && h(Verdict, { tone: 'warning' }, behind.length === 1 ? `The group ${behind[0].group} is behind.` : `${number(behind.length)} groups are behind.`),
-    stopped.length > 0 && h(Verdict, { tone: 'idle' }, `Events wait for ${counted(stopped.length, 'group')} without consumers.`),
+    behind.length > 0 && h(HealthStatus, { tone: 'warning' }, behind.length === 1 ? `The group ${behind[0].group} is behind.` : `${number(behind.length)} groups are behind.`),
+    stopped.length > 0 && h(HealthStatus, { tone: 'idle' }, `${pluralize(stopped.length, 'group')} ${stopped.length === 1 ? 'has' : 'have'} lag and no consumers.`),
   ];
 }
 
 function Activity({ clusters, topics, groups }) {
   if (topics.length === 0) {
-    return h('p', { class: 'empty' }, 'There is no topic yet. Create one, and publish the first event.');
+    return h('p', { class: 'empty' }, 'No topics yet. Create one, and publish the first event.');
   }
   const sum = (rows, field) => rows?.reduce((total, row) => total + row[field], 0);
   const busiest = [...topics].sort((one, other) => other.published_per_second - one.published_per_second || other.events - one.events);
-  const top = (label, columns, rows) => h(Rows, { label, columns, rows: rows.slice(0, SHOWN), keyOf: (row) => `${row.cluster}/${row.group ?? row.name}` });
+  const top = (label, columns, rows) => h(Rows, { label, columns, rows: rows.slice(0, MAX_ROWS), keyOf: (row) => `${row.cluster}/${row.group ?? row.name}` });
   return [
     h(Stats, {
       stats: [
@@ -85,7 +85,7 @@ function Activity({ clusters, topics, groups }) {
       h(
         Section,
         { title: 'Consumer groups', actions: h('a', { href: link(['groups']) }, 'All groups') },
-        h(Loaded, { live: groups }, (all) => (all.length > 0 ? top('Slowest groups', GROUP_COLUMNS, all) : h('p', { class: 'empty' }, 'No group reads yet.'))),
+        h(Loaded, { live: groups }, (all) => (all.length > 0 ? top('Slowest groups', GROUP_COLUMNS, all) : h('p', { class: 'empty' }, 'No consumer groups yet.'))),
       ),
       h(Section, { title: 'Busiest topics', actions: h('a', { href: link(['topics']) }, 'All topics') }, top('Busiest topics', TOPIC_COLUMNS, busiest)),
     ),
@@ -98,8 +98,8 @@ function ClusterCard({ cluster }) {
     'article',
     { class: 'card' },
     h('header', { class: 'title' }, h('h3', null, h('a', { href: link(['cluster', cluster.name]) }, cluster.name))),
-    h(Facts, {
-      facts: [
+    h(PropertyList, {
+      items: [
         ['Brokers', down.length === 0 ? `${cluster.num_brokers}, all running` : h(Badge, { tone: 'warning', text: `${down.length} of ${cluster.num_brokers} not running` })],
         ['Default retention', duration(cluster.retention_ms)],
       ],
@@ -107,11 +107,11 @@ function ClusterCard({ cluster }) {
   );
 }
 
-/** Says what a node holds. */
-function holdingsOf({ brokers, draining, voter, zone }) {
+/** Summarizes a node's brokers, data size, zone and drain state. */
+function nodeSummary({ brokers, draining, voter, zone }) {
   const size = bytes(brokers.reduce((sum, broker) => sum + broker.size_bytes, 0));
   const drain = brokers.length > 0 || voter ? 'draining' : 'drained, may be removed';
-  return [`${counted(brokers.length, 'broker')}, ${size}`, zone && `zone ${zone}`, draining && drain].filter(Boolean).join(' · ');
+  return [`${pluralize(brokers.length, 'broker')}, ${size}`, zone && `zone ${zone}`, draining && drain].filter(Boolean).join(' · ');
 }
 
 function Nodes({ nodes, moves }) {
@@ -122,33 +122,33 @@ function Nodes({ nodes, moves }) {
       'ul',
       { class: 'plain' },
       nodes.map((node) =>
-        h('li', { key: node.id }, h(Badge, { tone: node.state === 'up' ? 'good' : 'error', text: `Node ${node.id}` }), ` ${node.url} `, node.state === 'up' ? 'is up' : 'does not answer', node.leading ? ' and leads' : '', node.asked ? ' (this page came from it)' : '', ' · ', holdingsOf(node)),
+        h('li', { key: node.id }, h(Badge, { tone: node.state === 'up' ? 'good' : 'error', text: `Node ${node.id}` }), ` ${node.url} `, node.state === 'up' ? 'is up' : 'is unreachable', node.leading ? ' and is the controller' : '', node.asked ? ' (serving this page)' : '', ' · ', nodeSummary(node)),
       ),
       moves.map(({ cluster, broker, from, to, percent }) =>
-        h('li', { key: `${cluster}/${broker}` }, h('label', null, `Broker ${broker} of ${cluster} moves from node ${from} to node ${to} `, h('progress', { max: 100, value: percent }), ` ${percent} %`)),
+        h('li', { key: `${cluster}/${broker}` }, h('label', null, `Broker ${broker} of ${cluster} is being reassigned from node ${from} to node ${to} `, h('progress', { max: 100, value: percent }), ` ${percent} %`)),
       ),
     ),
   );
 }
 
-/** Free space of the node that answers, if the caller may see its metrics, and what takes space without being used. */
+/** Shows the serving node's free disk space, if the user can read metrics, and the quarantined directories. */
 function Disks({ clusters }) {
   const live = useLive(
     async (signal) => {
-      const [disks, ...outlines] = await Promise.all([disksNow(signal), ...clusters.map((name) => get(pathOf('cluster', name), { view: 'summary' }, signal))]);
-      return { disks, setAside: outlines.flatMap((cluster) => cluster.quarantined) };
+      const [disks, ...summaries] = await Promise.all([fetchDisks(signal), ...clusters.map((name) => get(pathOf('cluster', name), { view: 'summary' }, signal))]);
+      return { disks, quarantined: summaries.flatMap((cluster) => cluster.quarantined) };
     },
     [clusters.join('\n')],
     30_000,
   );
-  return h(Loaded, { live }, ({ disks, setAside }) => [
+  return h(Loaded, { live }, ({ disks, quarantined }) => [
     disks.length > 0 &&
       h(
         Section,
         { title: 'Disks' },
-        h('div', { class: 'card' }, h(Facts, { facts: disks.map(({ directory, freeBytes, reserveBytes }) => [h('code', null, directory), `${bytes(freeBytes)} free. Ottla refuses new events when less than ${bytes(reserveBytes)} is free.`]) })),
+        h('div', { class: 'card' }, h(PropertyList, { items: disks.map(({ directory, freeBytes, reserveBytes }) => [h('code', null, directory), `${bytes(freeBytes)} free. Ottla rejects new events when less than ${bytes(reserveBytes)} is free.`]) })),
       ),
-    h(SetAside, { directories: setAside }),
+    h(QuarantinedDirectories, { directories: quarantined }),
   ]);
 }
 
@@ -157,20 +157,20 @@ function CreateCluster({ onClose }) {
   const set = (name) => (value) => setFields({ ...fields, [name]: value });
   const [create, state] = useAction(async () => {
     const { name, ...numbers } = fields;
-    await change('POST', '/cluster', { name, ...Object.fromEntries(Object.entries(numbers).map(([key, value]) => [key, Number(value)])) });
+    await sendJson('POST', '/cluster', { name, ...Object.fromEntries(Object.entries(numbers).map(([key, value]) => [key, Number(value)])) });
     onClose();
-    go(['cluster', name]);
+    navigate(['cluster', name]);
   });
   return h(
     Dialog,
     { title: 'Create a cluster', onClose },
     h(
       Form,
-      { send: 'Create', run: create, state },
+      { submitLabel: 'Create', run: create, state },
       h(Field, { label: 'Name', required: true, value: fields.name, onInput: set('name') }),
       h(Field, { label: 'Brokers', type: 'number', min: 1, max: 9, required: true, hint: 'Brokers on one disk do not protect from the loss of that disk.', value: fields.num_brokers, onInput: set('num_brokers') }),
-      h(Field, { label: 'Partitions of a topic', type: 'number', min: 1, max: 1000, required: true, hint: 'A topic may have its own number.', value: fields.partitions, onInput: set('partitions') }),
-      h(Limit, { label: 'Retention in hours', unlimited: 'No time limit', step: 'any', required: true, value: fields.retention_hours, onInput: set('retention_hours') }),
+      h(Field, { label: 'Default partitions per topic', type: 'number', min: 1, max: 1000, required: true, hint: 'Each topic can override this.', value: fields.partitions, onInput: set('partitions') }),
+      h(LimitField, { label: 'Retention in hours', unlimited: 'No time limit', step: 'any', required: true, value: fields.retention_hours, onInput: set('retention_hours') }),
     ),
   );
 }

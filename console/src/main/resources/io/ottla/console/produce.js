@@ -1,11 +1,11 @@
 /** A form that publishes events. */
 
-import { h, useState } from './preact.js';
 import { send } from './api.js';
 import { isTombstone, takeDraft } from './event.js';
 import { number, textOf } from './format.js';
-import { indented } from './json.js';
+import { prettyPrint } from './json.js';
 import { useAction } from './live.js';
+import { h, useState } from './preact.js';
 import { link } from './route.js';
 import { Field, Form, Notice } from './ui.js';
 
@@ -16,8 +16,8 @@ const KINDS = [
   { value: 'none', label: 'None (deletes the key from a compacted topic)' },
 ];
 
-/** Returns the line of a header in the form. What would not come back from a line as it is becomes a JSON string, or Base64. */
-function lineOf({ name, value, value_base64: base64 }) {
+/** Formats a header as a line of the form. A name that would not round-trip is JSON-quoted, and such a value is Base64-encoded. */
+function formatHeader({ name, value, value_base64: base64 }) {
   const shownName = /^[^\s":]([^:\r\n]*[^\s:])?$/.test(name) ? name : JSON.stringify(name);
   if (value === null) {
     return shownName;
@@ -30,8 +30,8 @@ function base64Of(text) {
   return btoa([...new TextEncoder().encode(text)].map((byte) => String.fromCharCode(byte)).join(''));
 }
 
-/** Returns the header that a line of the form stands for. */
-function headerOf(line) {
+/** Parses a header line of the form. */
+function parseHeader(line) {
   const quoted = /^\s*("(?:[^"\\]|\\.)*")\s*(?=:|$)/.exec(line);
   const end = quoted ? quoted[0].length : `${line}:`.indexOf(':');
   const name = quoted ? JSON.parse(quoted[1]) : line.slice(0, end).trim();
@@ -42,7 +42,7 @@ function headerOf(line) {
   return value.startsWith(':') ? { name, value_base64: value.slice(1).trim() } : { name, value: value.trim() };
 }
 
-/** Returns the form's fields for a new event, or for one that is to be sent again. */
+/** Returns the initial form values for a new event, or for an event to republish. */
 function fieldsOf(event) {
   const headers = event?.header_list ?? Object.entries(event?.headers ?? {}).map(([name, value]) => ({ name, value }));
   const text = event?.value_base64 === undefined ? event?.value_text : (textOf(event.value_base64) ?? undefined);
@@ -52,15 +52,15 @@ function fieldsOf(event) {
     hasKey: event?.key !== undefined && event?.key !== null,
     keyBase64: event?.key_base64 ?? '',
     kind,
-    value: event ? (text ?? event.value_base64 ?? (kind === 'none' ? '' : indented(event.value))) : '{"hello":"world"}',
-    headers: headers.map(lineOf).join('\n'),
+    value: event ? (text ?? event.value_base64 ?? (kind === 'none' ? '' : prettyPrint(event.value))) : '{"hello":"world"}',
+    headers: headers.map(formatHeader).join('\n'),
     partition: '',
     count: '1',
   };
 }
 
-/** Returns what is wrong with the text; null if it is JSON. */
-function wrongJson(text) {
+/** Returns the JSON syntax error in the text, or null if it is valid. */
+function jsonErrorOf(text) {
   try {
     JSON.parse(text);
     return null;
@@ -69,7 +69,7 @@ function wrongJson(text) {
   }
 }
 
-/** Returns the event as JSON. The value's text is sent as it was typed. */
+/** Serializes the event. A JSON value is sent exactly as entered. */
 function eventOf(fields) {
   const parts = [];
   const add = (name, value) => parts.push(`${JSON.stringify(name)}:${value}`);
@@ -85,7 +85,7 @@ function eventOf(fields) {
   }
   const headers = fields.headers.split('\n').filter((line) => line.trim());
   if (headers.length > 0) {
-    add('header_list', JSON.stringify(headers.map(headerOf)));
+    add('header_list', JSON.stringify(headers.map(parseHeader)));
   }
   if (fields.partition !== '') {
     add('partition', fields.partition);
@@ -98,41 +98,41 @@ export function Produce({ cluster, topic }) {
   const [fields, setFields] = useState(() => fieldsOf(takeDraft()));
   const [result, setResult] = useState(null);
   const set = (name) => (value) => setFields({ ...fields, [name]: value });
-  const wrong = fields.kind === 'json' ? wrongJson(fields.value) : null;
+  const jsonError = fields.kind === 'json' ? jsonErrorOf(fields.value) : null;
   const [publish, state] = useAction(async () => {
     setResult(null);
     const count = Number(fields.count);
-    const head = `"topic":${JSON.stringify(topic)},"cluster":${JSON.stringify(cluster)},"results":"partitions"`;
-    const body = `{${head},"events":[${Array(count).fill(eventOf(fields)).join(',')}]}`;
+    const envelope = `"topic":${JSON.stringify(topic)},"cluster":${JSON.stringify(cluster)},"results":"partitions"`;
+    const body = `{${envelope},"events":[${Array(count).fill(eventOf(fields)).join(',')}]}`;
     const response = await send('POST', '/events', { body, headers: { 'Content-Type': 'application/json' } });
     setResult(await response.json());
   });
   return h(
     Form,
-    { send: 'Publish', run: publish, state, isDisabled: wrong !== null },
+    { submitLabel: 'Publish', run: publish, state, isDisabled: jsonError !== null },
     fields.keyBase64
       ? h(Field, { label: 'Key, as Base64', value: fields.keyBase64, onInput: set('keyBase64') })
-      : h(Field, { label: 'Key', hint: 'Events of one key stay in order.', value: fields.key, onInput: (key) => setFields({ ...fields, key, hasKey: key !== '' }) }),
-    h(Field, { label: 'Kind of value', options: KINDS, value: fields.kind, onInput: set('kind') }),
-    fields.kind !== 'none' && h(Field, { label: 'Value', rows: 8, value: fields.value, onInput: set('value'), error: wrong && `This is not valid JSON: ${wrong}` }),
-    h(Field, { label: 'Headers', rows: 2, hint: 'A line for each: “name: value”, “name:: bytes as Base64”, or a name alone', value: fields.headers, onInput: set('headers') }),
+      : h(Field, { label: 'Key', hint: 'Events with the same key stay in order.', value: fields.key, onInput: (key) => setFields({ ...fields, key, hasKey: key !== '' }) }),
+    h(Field, { label: 'Value format', options: KINDS, value: fields.kind, onInput: set('kind') }),
+    fields.kind !== 'none' && h(Field, { label: 'Value', rows: 8, value: fields.value, onInput: set('value'), error: jsonError && `This is not valid JSON: ${jsonError}` }),
+    h(Field, { label: 'Headers', rows: 2, hint: 'One per line: “name: value”, “name:: bytes as Base64”, or only a name', value: fields.headers, onInput: set('headers') }),
     h(
       'div',
       { class: 'fields' },
-      h(Field, { label: 'Partition', hint: 'Empty: the key decides.', inputMode: 'numeric', pattern: '[0-9]*', value: fields.partition, onInput: set('partition') }),
-      h(Field, { label: 'How many', type: 'number', min: 1, max: 10000, required: true, value: fields.count, onInput: set('count') }),
+      h(Field, { label: 'Partition', hint: 'Leave empty to partition by key.', inputMode: 'numeric', pattern: '[0-9]*', value: fields.partition, onInput: set('partition') }),
+      h(Field, { label: 'Number of copies', type: 'number', min: 1, max: 10000, required: true, value: fields.count, onInput: set('count') }),
     ),
-    result && h(Published, { result, cluster, topic }),
+    result && h(PublishResult, { result, cluster, topic }),
   );
 }
 
-/** What became of the events. */
-function Published({ result, cluster, topic }) {
+/** Shows the result of a publish request. */
+function PublishResult({ result, cluster, topic }) {
   const partitions = Object.entries(result.partitions ?? {});
   return h(
     Notice,
     { kind: result.committed ? 'info' : 'error' },
-    result.committed ? `Committed: ${number(result.count)} ${result.count === 1 ? 'event' : 'events'}, ` : 'Not all events are committed: ',
+    result.committed ? `Committed: ${number(result.count)} ${result.count === 1 ? 'event' : 'events'}, ` : 'Not all events were committed: ',
     partitions.map(([partition, { first, last, error }]) =>
       error ? `partition ${partition}: ${error.code}. ` : h('a', { key: partition, href: link(['topic', cluster, topic], { partition, event: first === last ? `${partition}-${first}` : '' }) }, `partition ${partition}, ${first === last ? `offset ${first}` : `offsets ${first} to ${last}`} `),
     ),

@@ -1,18 +1,18 @@
-/** Queues and webhooks: their numbers, a switch to pause each, and the dead letters of one. */
+/** The queue and webhook views: event counts, pausing, and dead letters. */
 
-import { h, useState } from './preact.js';
-import { change, get, pathOf, send } from './api.js';
-import { addressOf } from './event.js';
-import { age, counted, number } from './format.js';
+import { get, pathOf, send, sendJson } from './api.js';
+import { eventRef } from './event.js';
+import { age, number, pluralize } from './format.js';
 import { parseEvents } from './json.js';
 import { useAction, useLive } from './live.js';
-import { mayOperate } from './rights.js';
+import { canOperate } from './permissions.js';
+import { h, useState } from './preact.js';
 import { link } from './route.js';
-import { Rows, Table, clusterColumn } from './table.js';
-import { Badge, Dialog, Form, Loaded, Refusal, Section, Stats, View } from './ui.js';
+import { clusterColumn, Rows, Table } from './table.js';
+import { Badge, Dialog, ErrorNotice, Form, Loaded, Section, Stats, View } from './ui.js';
 
-const COUNTS = [['new', 'New'], ['in_flight', 'In work'], ['waiting', 'Waiting'], ['dead', 'Dead']];
-const LETTERS_SHOWN = 50;
+const COUNTS = [['new', 'New'], ['in_flight', 'In flight'], ['waiting', 'Waiting'], ['dead', 'Dead']];
+const MAX_DEAD_LETTERS = 50;
 const VALUE_CHARS = 60;
 
 function queueStatus(queue) {
@@ -22,22 +22,22 @@ function queueStatus(queue) {
   if (queue.failing || queue.dead > 0) {
     return { tone: 'warning', text: queue.failing ? 'Failing' : 'Dead letters' };
   }
-  return { tone: 'good', text: 'Open' };
+  return { tone: 'good', text: 'Enabled' };
 }
 
 const oldestMs = (queue) => queue.oldest_at && Math.max(0, Date.now() - Date.parse(queue.oldest_at));
 
 function PauseButton({ queue, reload }) {
-  const [run, state] = useAction(() => change('PATCH', pathOf('queue', queue.name), { cluster: queue.cluster, paused: !queue.paused }).then(reload));
+  const [run, state] = useAction(() => sendJson('PATCH', pathOf('queue', queue.name), { cluster: queue.cluster, paused: !queue.paused }).then(reload));
   const verb = queue.paused ? 'Resume' : 'Pause';
-  return mayOperate() && [h('button', { type: 'button', 'aria-label': `${verb} ${queue.name}`, onClick: run }, verb), state.problem && h(Refusal, { problem: state.problem })];
+  return canOperate() && [h('button', { type: 'button', 'aria-label': `${verb} ${queue.name}`, onClick: run }, verb), state.problem && h(ErrorNotice, { problem: state.problem })];
 }
 
 /** The view of all queues. */
 export function Queues() {
   const live = useLive((signal) => get('/queue', {}, signal), []);
   const columns = [
-    { name: 'queue', value: (queue) => queue.name, show: (queue) => [h('a', { href: link(['queue', queue.cluster, queue.name]) }, queue.name), queue.webhook && h('span', { class: 'quiet' }, ' webhook')] },
+    { name: 'queue', value: (queue) => queue.name, show: (queue) => [h('a', { href: link(['queue', queue.cluster, queue.name]) }, queue.name), queue.webhook && h('span', { class: 'muted' }, ' webhook')] },
     { name: 'status', value: (queue) => queueStatus(queue).text, show: (queue) => h(Badge, queueStatus(queue)) },
     ...COUNTS.map(([name, title]) => ({ name, title, isNumber: true, isMinor: name !== 'new', value: (queue) => queue[name], show: (queue) => number(queue[name]) })),
     { name: 'oldest', isNumber: true, isMinor: true, value: oldestMs, show: (queue) => age(oldestMs(queue)) },
@@ -51,9 +51,9 @@ export function Queues() {
       rows,
       keyOf: (queue) => `${queue.cluster}/${queue.name}`,
       search: (queue) => `${queue.name} ${queue.topics.join(' ')}`,
-      empty: 'There is no queue yet. Create one with: ottla queue create NAME TOPIC',
+      empty: 'No queues yet. Create one with: ottla queue create NAME TOPIC',
     });
-  return h(View, { title: 'Queues' }, h(Loaded, { live }, (answer) => table(answer.queues)));
+  return h(View, { title: 'Queues' }, h(Loaded, { live }, (response) => table(response.queues)));
 }
 
 /** The view of one queue. */
@@ -70,37 +70,37 @@ export function Queue({ cluster, name }) {
 }
 
 function DeadLetters({ cluster, name, count, onChange }) {
-  const [doomed, setDoomed] = useState(null);
+  const [toDiscard, setToDiscard] = useState(null);
   const live = useLive(async (signal) => {
-    const response = await send('GET', pathOf('queue', name, 'dead'), { query: { cluster, max_events: LETTERS_SHOWN }, signal });
+    const response = await send('GET', pathOf('queue', name, 'dead'), { query: { cluster, max_events: MAX_DEAD_LETTERS }, signal });
     return parseEvents(await response.text(), 2);
   }, []);
-  const [settle, state] = useAction(async (method, what, letters) => {
-    await change(method, pathOf('queue', name, what), { cluster, events: letters?.map(({ topic, partition, offset }) => ({ topic, partition, offset })) });
-    setDoomed(null);
+  const [applyAction, state] = useAction(async (method, resource, deadLetters) => {
+    await sendJson(method, pathOf('queue', name, resource), { cluster, events: deadLetters?.map(({ topic, partition, offset }) => ({ topic, partition, offset })) });
+    setToDiscard(null);
     live.reload();
     onChange();
   });
-  const button = (text, onClick) => mayOperate() && h('button', { type: 'button', onClick }, text);
-  const nameOf = (event) => `${event.topic} ${addressOf(event)}`;
+  const button = (text, onClick) => canOperate() && h('button', { type: 'button', onClick }, text);
+  const nameOf = (event) => `${event.topic} ${event.partition} / ${event.offset}`;
   const columns = [
-    { name: 'event', value: nameOf, show: (event) => h('a', { href: link(['topic', cluster, event.topic], { event: addressOf(event) }) }, nameOf(event)) },
+    { name: 'event', value: nameOf, show: (event) => h('a', { href: link(['topic', cluster, event.topic], { event: eventRef(event) }) }, nameOf(event)) },
     { name: 'value', isMinor: true, value: (event) => event.value, show: (event) => h('code', null, event.value?.slice(0, VALUE_CHARS) ?? 'bytes') },
     { name: 'deliveries', isNumber: true, isMinor: true, value: (event) => event.delivery },
     { name: 'reason', value: (event) => event.reason },
-    { name: 'actions', value: nameOf, show: (event) => [button('Send again', () => settle('POST', 'redrive', [event])), ' ', button('Discard', () => setDoomed(event))] },
+    { name: 'actions', value: nameOf, show: (event) => [button('Redrive', () => applyAction('POST', 'redrive', [event])), ' ', button('Discard', () => setToDiscard(event))] },
   ];
   return h(
     Section,
-    { title: 'Dead letters', actions: count > 0 && button('Send all again', () => settle('POST', 'redrive')) },
-    state.problem && !doomed && h(Refusal, { problem: state.problem }),
-    h(Loaded, { live }, ({ events }) => (events.length ? h(Rows, { label: 'Dead letters', columns, rows: events, keyOf: nameOf }) : h('p', { class: 'quiet' }, 'There are none.'))),
-    count > LETTERS_SHOWN && h('p', { class: 'quiet' }, `These are the first of ${counted(count, 'dead letter')}. The command ottla queue dead prints all.`),
-    doomed &&
+    { title: 'Dead letters', actions: count > 0 && button('Redrive all', () => applyAction('POST', 'redrive')) },
+    state.problem && !toDiscard && h(ErrorNotice, { problem: state.problem }),
+    h(Loaded, { live }, ({ events }) => (events.length ? h(Rows, { label: 'Dead letters', columns, rows: events, keyOf: nameOf }) : h('p', { class: 'muted' }, 'No dead letters.'))),
+    count > MAX_DEAD_LETTERS && h('p', { class: 'muted' }, `Showing the first page of ${pluralize(count, 'dead letter')}. Run ottla queue dead to list them all.`),
+    toDiscard &&
       h(
         Dialog,
-        { title: `Discard ${nameOf(doomed)}`, onClose: () => setDoomed(null) },
-        h(Form, { send: 'Discard for good', kind: 'danger', run: () => settle('DELETE', 'dead', [doomed]), state }, h('p', null, 'No worker will get this event. It stays in its topic.')),
+        { title: `Discard ${nameOf(toDiscard)}`, onClose: () => setToDiscard(null) },
+        h(Form, { submitLabel: 'Discard permanently', kind: 'danger', run: () => applyAction('DELETE', 'dead', [toDiscard]), state }, h('p', null, 'This event will not be redelivered. It remains in its topic.')),
       ),
   );
 }

@@ -1,43 +1,43 @@
-/** Moves the offsets of a group without active members, after a preview. */
+/** The dialog that previews and resets the offsets of an inactive group. */
 
-import { h, useState } from './preact.js';
-import { change, get, pathOf } from './api.js';
-import { counted, memberName, number, zoned } from './format.js';
+import { get, pathOf, sendJson } from './api.js';
+import { memberName, number, pluralize, withTimeZone } from './format.js';
 import { useAction } from './live.js';
+import { h, useState } from './preact.js';
 import { Rows } from './table.js';
 import { Dialog, Field, Form, Notice } from './ui.js';
 
 const TARGETS = [
-  { value: 'earliest', label: 'The oldest events' },
-  { value: 'latest', label: 'The end, skipping everything' },
-  { value: 'time', label: 'A time' },
-  { value: 'offset', label: 'An offset' },
-  { value: 'shift', label: 'Back or ahead by a number of events' },
+  { value: 'earliest', label: 'Earliest offset' },
+  { value: 'latest', label: 'Latest offset (skip all events)' },
+  { value: 'time', label: 'Timestamp' },
+  { value: 'offset', label: 'Specific offset' },
+  { value: 'shift', label: 'Shift by a number of events' },
 ];
 
-/** So many partitions are asked at once where a time begins in them. */
-const AT_ONCE = 6;
+/** The maximum number of concurrent offset-by-timestamp lookups. */
+const MAX_CONCURRENT_LOOKUPS = 6;
 
 /**
- * Returns where the group is to continue in the chosen partitions of a topic.
+ * Computes the new offsets for the selected partitions of a topic.
  *
- * @return {!Promise<!Array<{partition: number, from: ?number, to: number, start: number, end: number}>>} `from` is the present commit
+ * @return {!Promise<!Array<{partition: number, from: ?number, to: number, start: number, end: number}>>} `from` is the committed offset
  */
-async function targetsOf(cluster, group, { topic, partition: chosen, target, value }) {
+async function targetsOf(cluster, group, { topic, partition: selected, target, value }) {
   const described = await get(pathOf('topic', topic), { cluster });
-  const partitions = described.partitions.filter((each) => chosen === 'all' || String(each.partition) === chosen);
+  const partitions = described.partitions.filter((each) => selected === 'all' || String(each.partition) === selected);
   const commits = await commitsOf(cluster, group, topic);
-  const moves = [];
-  for (let next = 0; next < partitions.length; next += AT_ONCE) {
-    const asked = partitions.slice(next, next + AT_ONCE).map(async (partition) => {
+  const resets = [];
+  for (let next = 0; next < partitions.length; next += MAX_CONCURRENT_LOOKUPS) {
+    const lookups = partitions.slice(next, next + MAX_CONCURRENT_LOOKUPS).map(async (partition) => {
       const from = commits.get(partition.partition) ?? null;
-      const wanted = await offsetOf(cluster, topic, partition, target, value, from);
+      const requested = await offsetOf(cluster, topic, partition, target, value, from);
       const { start_offset: start, end_offset: end } = partition;
-      return { partition: partition.partition, from, to: Math.min(Math.max(wanted, start), end), start, end };
+      return { partition: partition.partition, from, to: Math.min(Math.max(requested, start), end), start, end };
     });
-    moves.push(...(await Promise.all(asked)));
+    resets.push(...(await Promise.all(lookups)));
   }
-  return moves;
+  return resets;
 }
 
 async function offsetOf(cluster, topic, partition, target, value, from) {
@@ -51,7 +51,7 @@ async function offsetOf(cluster, topic, partition, target, value, from) {
     case 'shift':
       return Math.max(from ?? 0, partition.start_offset) + Number(value);
     default: {
-      const found = await get('/events', { cluster, topic, partition: partition.partition, from: zoned(value), max_events: 1 });
+      const found = await get('/events', { cluster, topic, partition: partition.partition, from: withTimeZone(value), max_events: 1 });
       return found.events[0]?.offset ?? found.next_offset;
     }
   }
@@ -62,55 +62,55 @@ async function commitsOf(cluster, group, topic) {
   return new Map(partitions.map((each) => [each.partition, each.committed]));
 }
 
-/** Commits the offsets of a preview, unless the group has moved since. */
-async function apply(cluster, group, topic, moves) {
+/** Commits the previewed offsets. Throws if the committed offsets have changed since the preview, or a new offset is out of range. */
+async function apply(cluster, group, topic, resets) {
   const commits = await commitsOf(cluster, group, topic);
-  if (moves.some(({ partition, from, to, start, end }) => commits.get(partition) !== from || to === '' || to < start || to > end)) {
-    throw new Error('The preview no longer fits the offsets of the group. Nothing was changed.');
+  if (resets.some(({ partition, from, to, start, end }) => commits.get(partition) !== from || to === '' || to < start || to > end)) {
+    throw new Error('The preview no longer matches the offsets of the group. Nothing was changed.');
   }
-  await change('POST', '/offset', { cluster, group, topic, offsets: moves.map(({ partition, to }) => ({ partition, offset: Number(to) })) });
+  await sendJson('POST', '/offset', { cluster, group, topic, offsets: resets.map(({ partition, to }) => ({ partition, offset: Number(to) })) });
 }
 
-/** Names the active members, as the server moves no offsets while there are any. */
-export function StopFirst({ members }) {
+/** Lists the active members, because the server rejects an offset reset while there are any. */
+export function ActiveMembersWarning({ members }) {
   const names = members.filter((member) => member.active).map((member) => memberName(member) + (member.address ? ` at ${member.address}` : ''));
-  return names.length > 0 && h(Notice, { kind: 'warning' }, `Stop ${counted(names.length, 'active member')} first: ${names.slice(0, 5).join(', ')}${names.length > 5 ? '…' : '.'}`);
+  return names.length > 0 && h(Notice, { kind: 'warning' }, `Stop ${pluralize(names.length, 'active member')} first: ${names.slice(0, 5).join(', ')}${names.length > 5 ? '…' : '.'}`);
 }
 
-/** Asks where the group is to continue, shows what this moves, and does it. */
+/** Prompts for the reset target, previews its effect, and applies it. */
 export function ResetDialog({ cluster, group, onClose }) {
   const topics = [...new Set(group.partitions.map((each) => each.topic))];
   const [fields, setFields] = useState({ topic: topics[0] ?? '', partition: '', target: 'earliest', value: '' });
-  const [moves, setMoves] = useState(null);
+  const [resets, setResets] = useState(null);
   const set = (name) => (value) => {
     setFields({ ...fields, ...(name === 'topic' && { partition: '' }), [name]: value });
-    setMoves(null);
+    setResets(null);
   };
-  // An offset or a number of events is mostly meant for one partition, so all of them have to be chosen on purpose.
+  // An offset or shift usually applies to one partition, so applying it to all must be an explicit choice.
   const isNumber = fields.target === 'offset' || fields.target === 'shift';
   const partition = fields.partition || (isNumber ? '' : 'all');
   const partitions = [
     ...(isNumber ? [{ value: '', label: 'Choose a partition' }] : []),
-    { value: 'all', label: 'Every partition' },
+    { value: 'all', label: 'All partitions' },
     ...group.partitions.filter((each) => each.topic === fields.topic).map((each) => ({ value: String(each.partition), label: `${each.partition} (lag ${number(each.lag)})` })),
   ];
   const [run, state] = useAction(async () => {
-    if (moves === null) {
-      setMoves(await targetsOf(cluster, group.group, { ...fields, partition }));
+    if (resets === null) {
+      setResets(await targetsOf(cluster, group.group, { ...fields, partition }));
     } else {
-      await apply(cluster, group.group, fields.topic, moves).finally(() => setMoves(null));
+      await apply(cluster, group.group, fields.topic, resets).finally(() => setResets(null));
       onClose();
     }
   });
   return h(
     Dialog,
     { title: `Reset the offsets of ${group.group}`, onClose },
-    h(StopFirst, { members: group.members }),
+    h(ActiveMembersWarning, { members: group.members }),
     h(
       Form,
-      { send: moves === null ? 'Preview' : 'Move the offsets', run, state, isDisabled: group.members.some((member) => member.active) || !fields.topic || !partition },
+      { submitLabel: resets === null ? 'Preview' : 'Apply reset', run, state, isDisabled: group.members.some((member) => member.active) || !fields.topic || !partition },
       topics.length > 1 && h(Field, { label: 'Topic', options: topics, value: fields.topic, onInput: set('topic') }),
-      h(Field, { label: 'Continue at', options: TARGETS, value: fields.target, onInput: set('target') }),
+      h(Field, { label: 'Reset to', options: TARGETS, value: fields.target, onInput: set('target') }),
       h(Field, { label: 'Partition', options: partitions, value: partition, onInput: set('partition') }),
       (isNumber || fields.target === 'time') &&
         h(Field, {
@@ -121,26 +121,26 @@ export function ResetDialog({ cluster, group, onClose }) {
           value: fields.value,
           onInput: set('value'),
         }),
-      moves && h(Preview, { moves, onChange: setMoves }),
+      resets && h(Preview, { resets, onChange: setResets }),
     ),
   );
 }
 
 /** The effect in each partition. Each new offset can be edited. */
-function Preview({ moves, onChange }) {
+function Preview({ resets, onChange }) {
   const distance = ({ from, to, start }) => to - Math.max(from ?? 0, start);
-  const effect = (by) => (by === 0 ? 'none' : `${by > 0 ? 'skips' : 'repeats'} ${number(Math.abs(by))}`);
-  const again = moves.reduce((sum, move) => sum + Math.max(0, -distance(move)), 0);
-  const skipped = moves.reduce((sum, move) => sum + Math.max(0, distance(move)), 0);
-  const edit = (move) => (event) => onChange(moves.map((each) => (each === move ? { ...move, to: event.target.value } : each)));
+  const effect = (by) => (by === 0 ? 'none' : `${by > 0 ? 'skips' : 'replays'} ${number(Math.abs(by))}`);
+  const replayed = resets.reduce((sum, reset) => sum + Math.max(0, -distance(reset)), 0);
+  const skipped = resets.reduce((sum, reset) => sum + Math.max(0, distance(reset)), 0);
+  const edit = (reset) => (event) => onChange(resets.map((each) => (each === reset ? { ...reset, to: event.target.value } : each)));
   const columns = [
-    { name: 'partition', value: (move) => move.partition },
-    { name: 'committed', isNumber: true, isMinor: true, value: (move) => number(move.from) },
-    { name: 'new offset', isNumber: true, value: (move) => h('input', { type: 'number', required: true, min: move.start, max: move.end, value: move.to, onInput: edit(move), 'aria-label': `New offset of partition ${move.partition}` }) },
-    { name: 'effect', isNumber: true, value: (move) => effect(distance(move)) },
+    { name: 'partition', value: (reset) => reset.partition },
+    { name: 'committed', isNumber: true, isMinor: true, value: (reset) => number(reset.from) },
+    { name: 'new offset', isNumber: true, value: (reset) => h('input', { type: 'number', required: true, min: reset.start, max: reset.end, value: reset.to, onInput: edit(reset), 'aria-label': `New offset of partition ${reset.partition}` }) },
+    { name: 'effect', isNumber: true, value: (reset) => effect(distance(reset)) },
   ];
   return [
-    h(Rows, { label: 'Preview', columns, rows: moves, keyOf: (move) => move.partition }),
-    h(Notice, { kind: skipped > 0 ? 'warning' : 'info' }, `${counted(again, 'event')} will be read again, and ${number(skipped)} will be skipped.`),
+    h(Rows, { label: 'Preview', columns, rows: resets, keyOf: (reset) => reset.partition }),
+    h(Notice, { kind: skipped > 0 ? 'warning' : 'info' }, `${pluralize(replayed, 'event')} will be read again, and ${number(skipped)} will be skipped.`),
   ];
 }

@@ -1,4 +1,4 @@
-/** The address of a view. It is in the fragment of the page's URL, so a link shows others the same view. */
+/** Client-side routing. The route is stored in the URL fragment, so every view has a shareable link. */
 
 import { useEffect, useState } from './preact.js';
 
@@ -8,7 +8,7 @@ import { useEffect, useState } from './preact.js';
 let Route;
 
 /**
- * Returns the view that the page's URL names. At `/docs`, the page begins with the reference of the API.
+ * Parses the current route. At `/docs`, the default route is the API reference.
  *
  * @return {Route}
  */
@@ -24,16 +24,16 @@ function decoded(part) {
   try {
     return decodeURIComponent(part);
   } catch {
-    return part; // somebody typed a lone %
+    return part; // invalid percent-encoding, such as a lone %
   }
 }
 
-/** Returns whether the address asks for times in UTC, and not in the reader's own zone. */
+/** Returns whether the URL selects UTC instead of local time. */
 export function isInUtc() {
   return current().query.utc === 'true';
 }
 
-/** Returns the link to a view; parameters that are empty are left out. All views keep the choice of the time zone. */
+/** Returns the link to a view. Empty parameters are omitted, and the time zone setting is preserved. */
 export function link(path, query = {}) {
   const parameters = new URLSearchParams(
     Object.entries({ utc: current().query.utc, ...query }).filter(([, value]) => value !== undefined && value !== null && value !== ''),
@@ -42,29 +42,29 @@ export function link(path, query = {}) {
 }
 
 /**
- * Shows another view.
+ * Navigates to a view.
  *
  * @param {!Array<string>} path
  * @param {!Object<string, string>=} query
  */
-export function go(path, query) {
+export function navigate(path, query) {
   location.hash = link(path, query);
 }
 
-/** Changes parameters of the current view without a new entry in the browser's history. */
-export function refine(changes) {
+/** Updates the current route's parameters without adding a browser history entry. */
+export function updateQuery(changes) {
   const { path, query } = current();
   history.replaceState(null, '', link(path, { ...query, ...changes }));
   dispatchEvent(new HashChangeEvent('hashchange'));
 }
 
-/** The current view; the component is drawn again when it changes. */
+/** Returns the current route, and re-renders the component when it changes. */
 export function useRoute() {
   const [route, setRoute] = useState(current);
   useEffect(() => {
     const changed = () => setRoute(current());
     addEventListener('hashchange', changed);
-    changed(); // the address may be another one since the component was drawn
+    changed(); // the route may have changed since the component was rendered
     return () => removeEventListener('hashchange', changed);
   }, []);
   return route;

@@ -1,23 +1,23 @@
-/** Searches for events by `GET /search`, or reads them from an offset on. */
+/** Searches events with `GET /search`, or reads them starting at an offset. */
 
 import { send } from './api.js';
 import { parseEvents } from './json.js';
 
-/** The most that an export keeps in memory before it is a file. */
-const MOST_CHARACTERS = 200_000_000;
+/** The maximum size of an export, which is buffered in memory. */
+const MAX_CHARACTERS = 200_000_000;
 
 /**
- * Asks for the next piece of a search.
+ * Fetches the next page of search results.
  *
  * @param {{cluster: string, topic: string, filters: !Object<string, string>, cursor: (?string|undefined), limit: number}} search
  * @param {!AbortSignal=} signal
- * @return {!Promise<!EventsAnswer>} each event's `value` is the text of its JSON
+ * @return {!Promise<!EventsResponse>} each event's `value` is raw JSON text
  */
 export async function searchPage(search, signal) {
   return search.filters.offset ? pageFrom(search, signal) : parseEvents(await page(search, signal), 2);
 }
 
-/** Reads on in one partition; the other filters do not count. */
+/** Reads the next page of one partition, ignoring all other filters. */
 async function pageFrom({ cluster, topic, filters: { partition, offset }, cursor, limit }, signal) {
   const from = Number(cursor ?? offset);
   const query = { cluster, topic, partition, offset: from, max_events: limit };
@@ -35,12 +35,12 @@ async function page({ cluster, topic, filters, cursor, limit }, signal = undefin
 }
 
 /**
- * Returns all found events as a file of lines, the newest first.
+ * Exports all matching events as NDJSON, newest first.
  *
  * @param {function(number): void} onProgress called with the number of events so far
- * @return {!Promise<{blob: !Blob, count: number, isCut: boolean}>} `isCut` says that there are more events than a page can hold
+ * @return {!Promise<{blob: !Blob, count: number, isTruncated: boolean}>} `isTruncated` is true if the size limit was reached
  */
-export async function exported(search, onProgress) {
+export async function exportEvents(search, onProgress) {
   const lines = [];
   let characters = 0;
   let cursor;
@@ -49,7 +49,7 @@ export async function exported(search, onProgress) {
     const found = parseEvents(await page({ ...search, cursor, limit: 1000 }), 2);
     for (const event of found.events) {
       const { value: text, ...rest } = event;
-      const value = text?.replace(/[\r\n]+/g, ' '); // those in strings are escaped
+      const value = text?.replace(/[\r\n]+/g, ' '); // safe, because line breaks inside JSON strings are escaped
       const start = JSON.stringify(rest);
       const line = value === undefined ? `${start}\n` : `${start.slice(0, -1)},"value":${value}}\n`;
       lines.push(line);
@@ -58,6 +58,6 @@ export async function exported(search, onProgress) {
     count += found.events.length;
     cursor = found.cursor;
     onProgress(count);
-  } while (cursor && characters < MOST_CHARACTERS);
-  return { blob: new Blob(lines, { type: 'application/x-ndjson' }), count, isCut: Boolean(cursor) };
+  } while (cursor && characters < MAX_CHARACTERS);
+  return { blob: new Blob(lines, { type: 'application/x-ndjson' }), count, isTruncated: Boolean(cursor) };
 }

@@ -1,18 +1,18 @@
-/** A table that sorts, searches, and draws only the rows in sight, so that 10,000 of them scroll smoothly. */
+/** A sortable, searchable table. Only the visible rows are rendered, so that 10,000 rows scroll smoothly. */
 
-import { h, useMemo, useRef, useState } from './preact.js';
-import { refine, useRoute } from './route.js';
 import { number } from './format.js';
+import { h, useMemo, useRef, useState } from './preact.js';
+import { updateQuery, useRoute } from './route.js';
 
 const ROW_PIXELS = 40;
-const ROWS_BEYOND = 20;
+const OVERSCAN_ROWS = 20;
 
-/** Compares texts as people sort them: t-9 is before t-10. */
-const TEXTS = new Intl.Collator('en', { numeric: true });
+/** Natural sort order: t-9 precedes t-10. */
+const COLLATOR = new Intl.Collator('en', { numeric: true });
 
 /**
- * A column. `name` is its name in links, and its heading unless there is a `title`. `value` returns what to sort by: numbers, texts or null.
- * `show` returns what to draw, if it is not the value. A column of numbers is sorted from the largest first. Phones leave out minor columns.
+ * A column definition. `name` identifies it in URLs, and is the default for `title`. `value` returns the sort key: a number, a string or
+ * null. `show` optionally renders the cell. Numeric columns sort in descending order first. Minor columns are hidden on narrow screens.
  *
  * @typedef {{name: string, title: (string|undefined), value: function(?): ?, show: ((function(?): ?)|undefined), isNumber: (boolean|undefined),
  *   isMinor: (boolean|undefined)}}
@@ -20,18 +20,18 @@ const TEXTS = new Intl.Collator('en', { numeric: true });
 let Column;
 
 /**
- * Sorts and searches as the page's address says, in the parameters `sort` and `find`. So a view has one such table.
+ * A table whose sort order and search text are stored in the URL parameters `sort` and `find`. A view can therefore contain only one.
  *
- * @param {{label: string, columns: !Array<!Column>, rows: !Array<?>, keyOf: function(?): ?, first: (string|undefined),
+ * @param {{label: string, columns: !Array<!Column>, rows: !Array<?>, keyOf: function(?): ?, defaultSort: (string|undefined),
  *   search: ((function(?): string)|undefined), empty: ?, children: ?}} properties
- *   `first` is the sorting if the address names none, such as `name` or `-lag`; `search` returns the text in which a row is searched;
- *   `children` stand beside the search
+ *   `defaultSort` applies if the URL has no sort order, e.g. `name` or `-lag`; `search` returns a row's searchable text;
+ *   `children` are rendered next to the search box
  */
-export function Table({ label, columns, rows, keyOf, first = '', search, empty = 'There is nothing here.', children }) {
+export function Table({ label, columns, rows, keyOf, defaultSort = '', search, empty = 'No entries.', children }) {
   const { query } = useRoute();
-  const sort = query.sort ?? first;
+  const sort = query.sort ?? defaultSort;
   const find = search ? (query.find ?? '') : '';
-  const shown = useMemo(() => sorted(found(rows, search, find), columns, sort), [rows, columns, sort, find]);
+  const shown = useMemo(() => sorted(filtered(rows, search, find), columns, sort), [rows, columns, sort, find]);
   return h(
     'div',
     { class: 'table' },
@@ -44,9 +44,9 @@ export function Table({ label, columns, rows, keyOf, first = '', search, empty =
           placeholder: 'Search',
           'aria-label': `Search in ${label}`,
           value: find,
-          onInput: (event) => refine({ find: event.target.value }),
+          onInput: (event) => updateQuery({ find: event.target.value }),
         }),
-        h('span', { role: 'status' }, find ? `${number(shown.length)} of ${number(rows.length)}` : `${number(rows.length)} in all`),
+        h('span', { role: 'status' }, find ? `${number(shown.length)} of ${number(rows.length)}` : `${number(rows.length)} total`),
         children,
       ),
     shown.length > 0 && h(Rows, { label, columns, rows: shown, keyOf, sort }),
@@ -54,9 +54,9 @@ export function Table({ label, columns, rows, keyOf, first = '', search, empty =
   );
 }
 
-function found(rows, search, find) {
-  const wanted = find.toLowerCase();
-  return wanted ? rows.filter((row) => search(row).toLowerCase().includes(wanted)) : rows;
+function filtered(rows, search, find) {
+  const term = find.toLowerCase();
+  return term ? rows.filter((row) => search(row).toLowerCase().includes(term)) : rows;
 }
 
 function sorted(rows, columns, sort) {
@@ -70,12 +70,12 @@ function sorted(rows, columns, sort) {
     if (left === null || right === null) {
       return (left === null ? 1 : 0) - (right === null ? 1 : 0);
     }
-    return direction * (typeof left === 'string' ? TEXTS.compare(left, String(right)) : left - right);
+    return direction * (typeof left === 'string' ? COLLATOR.compare(left, String(right)) : left - right);
   });
   return valued.map(({ row }) => row);
 }
 
-/** Returns a column for the cluster if the rows are of several clusters, and else none. */
+/** Returns a cluster column if the rows span several clusters, otherwise an empty list. */
 export function clusterColumn(rows) {
   return rows.some((row) => row.cluster !== rows[0].cluster) ? [{ name: 'cluster', isMinor: true, value: (row) => row.cluster }] : [];
 }
@@ -84,16 +84,16 @@ function classOf(column) {
   return `${column.isNumber ? 'number' : ''} ${column.isMinor ? 'minor' : ''}`;
 }
 
-/** Rows in the given order. Without `sort`, the headings are no buttons, so a view may have several such tables. */
+/** Renders rows in the given order. Without `sort`, the headers are not clickable, and a view can contain several such tables. */
 export function Rows({ label, columns, rows, keyOf, sort }) {
   const [top, setTop] = useState(0);
-  const box = useRef(null);
-  const height = box.current?.clientHeight || 800;
-  const from = Math.max(0, Math.floor(top / ROW_PIXELS) - ROWS_BEYOND);
-  const to = Math.min(rows.length, Math.ceil((top + height) / ROW_PIXELS) + ROWS_BEYOND);
+  const container = useRef(null);
+  const height = container.current?.clientHeight || 800;
+  const from = Math.max(0, Math.floor(top / ROW_PIXELS) - OVERSCAN_ROWS);
+  const to = Math.min(rows.length, Math.ceil((top + height) / ROW_PIXELS) + OVERSCAN_ROWS);
   return h(
     'div',
-    { class: 'rows', ref: box, tabIndex: 0, role: 'group', 'aria-label': label, onScroll: (event) => setTop(event.currentTarget.scrollTop) },
+    { class: 'rows', ref: container, tabIndex: 0, role: 'group', 'aria-label': label, onScroll: (event) => setTop(event.currentTarget.scrollTop) },
     h(
       'table',
       { 'aria-rowcount': rows.length + 1, 'aria-label': label },
@@ -101,7 +101,7 @@ export function Rows({ label, columns, rows, keyOf, sort }) {
       h(
         'tbody',
         null,
-        h(Space, { rows: from }),
+        h(Spacer, { rows: from }),
         rows
           .slice(from, to)
           .map((row, index) =>
@@ -113,14 +113,14 @@ export function Rows({ label, columns, rows, keyOf, sort }) {
               ),
             ),
           ),
-        h(Space, { rows: rows.length - to }),
+        h(Spacer, { rows: rows.length - to }),
       ),
     ),
   );
 }
 
-/** The room of rows that are out of sight. */
-function Space({ rows }) {
+/** A spacer with the height of the rows that are not rendered. */
+function Spacer({ rows }) {
   return rows > 0 && h('tr', { 'aria-hidden': true, class: 'space' }, h('td', { style: { height: `${rows * ROW_PIXELS}px` } }));
 }
 
@@ -129,11 +129,11 @@ function Heading({ column, sort }) {
     return h('th', { scope: 'col', class: classOf(column) }, column.title ?? column.name);
   }
   const isSorted = sort.replace(/^-/, '') === column.name;
-  const isDown = sort.startsWith('-');
-  const next = isSorted ? (isDown ? column.name : `-${column.name}`) : `${column.isNumber ? '-' : ''}${column.name}`;
+  const isDescending = sort.startsWith('-');
+  const next = isSorted ? (isDescending ? column.name : `-${column.name}`) : `${column.isNumber ? '-' : ''}${column.name}`;
   return h(
     'th',
-    { scope: 'col', class: classOf(column), 'aria-sort': isSorted ? (isDown ? 'descending' : 'ascending') : undefined },
-    h('button', { type: 'button', class: 'plain', onClick: () => refine({ sort: next }) }, column.title ?? column.name, isSorted && (isDown ? ' ▾' : ' ▴')),
+    { scope: 'col', class: classOf(column), 'aria-sort': isSorted ? (isDescending ? 'descending' : 'ascending') : undefined },
+    h('button', { type: 'button', class: 'plain', onClick: () => updateQuery({ sort: next }) }, column.title ?? column.name, isSorted && (isDescending ? ' ▾' : ' ▴')),
   );
 }

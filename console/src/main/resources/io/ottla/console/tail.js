@@ -1,17 +1,17 @@
-/** New events as they arrive. Nothing is left out, also after a pause or a lost connection, and a counter shows it. */
+/** Live tail. It resumes without gaps after a pause or a lost connection, and counts any missing offsets. */
 
-import { h, useEffect, useRef, useState } from './preact.js';
 import { pathOf, send } from './api.js';
 import { EventList } from './event-list.js';
-import { number } from './format.js';
 import { follow } from './follow.js';
-import { Notice, Refusal } from './ui.js';
+import { number } from './format.js';
+import { h, useEffect, useRef, useState } from './preact.js';
+import { ErrorNotice, Notice } from './ui.js';
 
-/** As many events stay in the page. */
-const SHOWN = 300;
+/** The maximum number of events displayed. */
+const MAX_EVENTS = 300;
 
-/** What has arrived; it does not have to be drawn at once. */
-class Received {
+/** Buffers received events between renders. */
+class TailBuffer {
   constructor() {
     this.events = [];
     this.count = 0;
@@ -20,7 +20,7 @@ class Received {
     this.position = null;
   }
 
-  /** Adds events, and counts the offsets between an event and the one before it in its partition. */
+  /** Adds events, and counts the offset gaps within each partition. */
   add(events, position) {
     for (const event of events) {
       const expected = this.next.get(event.partition) ?? event.offset;
@@ -28,7 +28,7 @@ class Received {
       this.next.set(event.partition, event.offset + 1);
     }
     this.count += events.length;
-    this.events = [...events.slice(-SHOWN).reverse(), ...this.events].slice(0, SHOWN);
+    this.events = [...events.slice(-MAX_EVENTS).reverse(), ...this.events].slice(0, MAX_EVENTS);
     this.position = position;
   }
 }
@@ -39,54 +39,54 @@ class Received {
  * @param {{cluster: string, topic: string, partition: string}} properties `partition` is empty for all of them
  */
 export function Tail({ cluster, topic, partition }) {
-  const received = useRef(new Received());
+  const received = useRef(new TailBuffer());
   const consumer = useRef('');
   const polls = useRef(new AbortController());
   const [isPaused, setPaused] = useState(false);
   const [isConnected, setConnected] = useState(false);
   const [problem, setProblem] = useState(null);
   const [skipped, setSkipped] = useState([]);
-  const [, draw] = useState(0);
+  const [, rerender] = useState(0);
 
   useEffect(() => {
     if (isPaused) {
       return undefined;
     }
-    const ended = new AbortController();
-    polls.current = ended;
+    const abortController = new AbortController();
+    polls.current = abortController;
     let frame = 0;
     const listener = {
-      answered: (answer, position) => {
-        consumer.current = answer.consumer_id ?? '';
-        received.current.add(answer.events, position);
+      onResponse: (response, position) => {
+        consumer.current = response.consumer_id ?? '';
+        received.current.add(response.events, position);
         setProblem(null);
         setConnected(true);
-        if (answer.skipped) {
-          setSkipped((before) => [...before, ...answer.skipped].slice(-20));
+        if (response.skipped) {
+          setSkipped((before) => [...before, ...response.skipped].slice(-20));
         }
-        if (answer.events.length > 0) {
+        if (response.events.length > 0) {
           frame ||= requestAnimationFrame(() => {
             frame = 0;
-            draw((count) => count + 1);
+            rerender((count) => count + 1);
           });
         }
       },
-      problem: (refused) => {
-        setProblem(refused);
+      onError: (error) => {
+        setProblem(error);
         setConnected(false);
       },
     };
-    follow({ cluster, topic, partition, position: received.current.position }, listener, ended.signal);
+    follow({ cluster, topic, partition, position: received.current.position }, listener, abortController.signal);
     return () => {
-      ended.abort();
+      abortController.abort();
       cancelAnimationFrame(frame);
       setConnected(false);
     };
   }, [isPaused]);
-  useEffect(() => () => forget(consumer.current), []);
+  useEffect(() => () => deleteConsumer(consumer.current), []);
 
   const pause = () => {
-    polls.current.abort(); // at once, and not only when the view is drawn again
+    polls.current.abort(); // abort now, without waiting for the effect cleanup
     setPaused(!isPaused);
   };
   const { events, count, missing } = received.current;
@@ -97,9 +97,9 @@ export function Tail({ cluster, topic, partition }) {
       h('span', { class: isConnected ? 'dot live' : 'dot', 'aria-hidden': true }),
       isPaused ? 'Paused. ' : isConnected ? 'Live. ' : 'Connecting… ',
       `${number(count)} events received, ${missing === 0 ? 'none missing' : `${number(missing)} offsets without an event`}.`,
-      h('button', { type: 'button', onClick: pause }, isPaused ? 'Continue' : 'Pause'),
+      h('button', { type: 'button', onClick: pause }, isPaused ? 'Resume' : 'Pause'),
     ),
-    h(Refusal, { problem }),
+    h(ErrorNotice, { problem }),
     skipped.map((range) =>
       h(Notice, { kind: 'warning', key: `${range.partition}-${range.from}` }, `Partition ${range.partition}: the offsets ${range.from} to ${range.to} were deleted before they were read.`),
     ),
@@ -108,8 +108,8 @@ export function Tail({ cluster, topic, partition }) {
   ];
 }
 
-/** Removes the consumer of the polls; the server would forget it by itself later. */
-function forget(consumer) {
+/** Deletes the tail's consumer. Errors are ignored, because the consumer eventually expires. */
+function deleteConsumer(consumer) {
   if (consumer) {
     send('DELETE', pathOf('consumer', consumer), { keepalive: true }).catch(() => {});
   }

@@ -1,18 +1,18 @@
-/** One topic. */
+/** The topic view. */
 
-import { h, useState } from './preact.js';
-import { change, get, pathOf } from './api.js';
+import { get, pathOf, sendJson } from './api.js';
 import { Events } from './events.js';
 import { bytes, duration, number, time } from './format.js';
 import { GroupList } from './groups.js';
 import { useAction, useLive } from './live.js';
+import { canOperate, canProduce } from './permissions.js';
+import { h, useState } from './preact.js';
 import { Produce } from './produce.js';
-import { mayOperate, mayProduce } from './rights.js';
-import { go, link } from './route.js';
+import { link, navigate } from './route.js';
 import { Table } from './table.js';
 import { Traffic } from './traffic.js';
 import { OpenTransactions } from './transactions.js';
-import { DeleteDialog, DeleteSection, Facts, Field, Form, Limit, Loaded, Section, Tabs, View } from './ui.js';
+import { DeleteDialog, DeleteSection, Field, Form, LimitField, Loaded, PropertyList, Section, Tabs, View } from './ui.js';
 
 const TABS = [
   ['', 'Events'],
@@ -26,19 +26,19 @@ const TABS = [
 export function Topic({ cluster, name, tab = '' }) {
   return h(
     View,
-    { title: name, actions: h('a', { class: 'quiet', href: link(['cluster', cluster]) }, `Cluster ${cluster}`) },
+    { title: name, actions: h('a', { class: 'muted', href: link(['cluster', cluster]) }, `Cluster ${cluster}`) },
     h(OpenTransactions, { cluster, topic: name }),
-    h(Tabs, { label: `Topic ${name}`, base: ['topic', cluster, name], tabs: TABS.filter(([path]) => path !== 'produce' || mayProduce(cluster, name)), current: tab }),
+    h(Tabs, { label: `Topic ${name}`, base: ['topic', cluster, name], tabs: TABS.filter(([path]) => path !== 'produce' || canProduce(cluster, name)), current: tab }),
     tab === '' && h(Events, { cluster, topic: name }),
     tab === 'groups' && h(GroupList, { cluster, topic: name }),
-    tab === 'produce' && mayProduce(cluster, name) && h(Produce, { cluster, topic: name }),
+    tab === 'produce' && canProduce(cluster, name) && h(Produce, { cluster, topic: name }),
     tab === 'partitions' && [h(Partitions, { key: 'partitions', cluster, name }), h(Traffic, { key: 'traffic', query: { cluster, topic: name } })],
     tab === 'settings' && h(Settings, { cluster, name }),
   );
 }
 
-/** How many events a replica has less than the partition's leader; null if it does not answer. */
-function behind(partition, id) {
+/** Returns a replica's lag behind the partition leader, in events; null if the replica is offline. */
+function replicaLag(partition, id) {
   const replica = partition.replica_details.find((each) => each.broker === id);
   return replica && partition.end_offset !== null ? Math.max(0, partition.end_offset - replica.end_offset) : null;
 }
@@ -49,12 +49,12 @@ function columnsOf(cluster, topic) {
     { name: 'leader', isMinor: true, value: (partition) => partition.leader ?? -1, show: (partition) => partition.leader ?? h('strong', { class: 'failed' }, 'none') },
     {
       name: 'replicas',
-      value: (partition) => Math.max(...partition.replicas.map((id) => behind(partition, id) ?? Infinity)),
+      value: (partition) => Math.max(...partition.replicas.map((id) => replicaLag(partition, id) ?? Infinity)),
       show: (partition) =>
         partition.replicas.map((id) => {
-          const lag = behind(partition, id);
+          const lag = replicaLag(partition, id);
           const state = id === partition.leader ? 'leads' : lag === null ? 'failed' : 'follows';
-          const text = id === partition.leader ? 'leader' : lag === null ? 'not there' : lag === 0 ? 'has everything' : `${number(lag)} events behind`;
+          const text = id === partition.leader ? 'leader' : lag === null ? 'offline' : lag === 0 ? 'in sync' : `${number(lag)} events behind`;
           return h('span', { key: id, class: `broker ${state}`, title: `broker ${id}: ${text}` }, lag ? `${id} −${number(lag)}` : id);
         }),
     },
@@ -70,7 +70,7 @@ function sizeOf(partition) {
 
 function Partitions({ cluster, name }) {
   const live = useLive((signal) => get(pathOf('topic', name), { cluster }, signal), [cluster, name], 2000);
-  return h(Loaded, { live }, ({ partitions }) => h(Table, { label: 'Partitions', columns: columnsOf(cluster, name), rows: partitions, keyOf: (partition) => partition.partition, first: 'partition' }));
+  return h(Loaded, { live }, ({ partitions }) => h(Table, { label: 'Partitions', columns: columnsOf(cluster, name), rows: partitions, keyOf: (partition) => partition.partition, defaultSort: 'partition' }));
 }
 
 function Settings({ cluster, name }) {
@@ -80,51 +80,51 @@ function Settings({ cluster, name }) {
     h(
       'div',
       { class: 'columns' },
-      !topic.internal && mayOperate() && h(Section, { title: 'Storage' }, h('div', { class: 'card' }, h(Alter, { cluster, topic, reload: live.reload }))),
-      h(Section, { title: 'Details' }, h('div', { class: 'card' }, h(Facts, { facts: factsOf(topic) }))),
+      !topic.internal && canOperate() && h(Section, { title: 'Storage' }, h('div', { class: 'card' }, h(SettingsForm, { cluster, topic, reload: live.reload }))),
+      h(Section, { title: 'Details' }, h('div', { class: 'card' }, h(PropertyList, { items: propertiesOf(topic) }))),
     ),
-    !topic.internal && mayOperate() && h(DeleteSection, { what: 'topic', onClick: () => setDeleting(true) }, 'Deleting a topic deletes its events on all brokers.'),
+    !topic.internal && canOperate() && h(DeleteSection, { resource: 'topic', onClick: () => setDeleting(true) }, 'Deleting a topic deletes its events on all brokers.'),
     isDeleting && h(DeleteTopic, { cluster, topic, onClose: () => setDeleting(false) }),
   ]);
 }
 
-function factsOf(topic) {
+function propertiesOf(topic) {
   return [
     ['Id', h('code', null, topic.topic_id)],
     ['Created', time(Date.parse(topic.created_at))],
-    ['Keeps', topic.cleanup_policy === 'compact' ? 'the last event of each key' : `events ${topic.retention_ms === -1 ? '' : 'for '}${duration(topic.retention_ms)}${topic.cleanup_policy === 'delete' ? '' : ', and only the last of each key'}`],
-    ['Largest event', bytes(topic.max_record_bytes)],
-    ['Segment files', bytes(topic.segment_bytes)],
-    ['Time of events', topic.timestamp_type === 'log_append_time' ? 'when they are appended' : 'as their producers say'],
+    ['Retention', topic.cleanup_policy === 'compact' ? 'latest event of each key' : `${duration(topic.retention_ms)}${topic.cleanup_policy === 'delete' ? '' : ', compacted'}`],
+    ['Maximum event size', bytes(topic.max_record_bytes)],
+    ['Segment size', bytes(topic.segment_bytes)],
+    ['Timestamp type', topic.timestamp_type === 'log_append_time' ? 'Log append time' : 'Producer timestamp'],
   ];
 }
 
-function Alter({ cluster, topic, reload }) {
+function SettingsForm({ cluster, topic, reload }) {
   const before = { retention_hours: String(topic.retention_hours), retention_bytes: String(topic.retention_bytes), compression: topic.compression, partitions: String(topic.num_partitions) };
   const [fields, setFields] = useState(before);
   const set = (name) => (value) => setFields({ ...fields, [name]: value });
   const changed = Object.entries(fields).filter(([name, value]) => value !== before[name]);
   const [save, state] = useAction(async () => {
     const values = changed.map(([name, value]) => [name, name === 'compression' ? value : Number(value)]);
-    await change('PATCH', `${pathOf('topic', topic.name)}?cluster=${encodeURIComponent(cluster)}`, Object.fromEntries(values));
+    await sendJson('PATCH', `${pathOf('topic', topic.name)}?cluster=${encodeURIComponent(cluster)}`, Object.fromEntries(values));
     reload();
   });
   return h(
     Form,
-    { send: 'Save', run: save, state, isDisabled: changed.length === 0 },
-    h(Limit, { label: 'Retention in hours', unlimited: 'No time limit', step: 'any', required: true, value: fields.retention_hours, onInput: set('retention_hours') }),
-    h(Limit, { label: 'Retention in bytes per partition', unlimited: 'No size limit', required: true, value: fields.retention_bytes, onInput: set('retention_bytes') }),
+    { submitLabel: 'Save', run: save, state, isDisabled: changed.length === 0 },
+    h(LimitField, { label: 'Retention in hours', unlimited: 'No time limit', step: 'any', required: true, value: fields.retention_hours, onInput: set('retention_hours') }),
+    h(LimitField, { label: 'Retention in bytes per partition', unlimited: 'No size limit', required: true, value: fields.retention_bytes, onInput: set('retention_bytes') }),
     h(Field, { label: 'Compression on disk', options: ['none', 'gzip', 'snappy', 'lz4', 'zstd'], value: fields.compression, onInput: set('compression') }),
-    h(Field, { label: 'Partitions', type: 'number', min: topic.num_partitions, max: 1000, required: true, hint: 'Their number can only grow. Keys may then belong to other partitions.', value: fields.partitions, onInput: set('partitions') }),
+    h(Field, { label: 'Partitions', type: 'number', min: topic.num_partitions, max: 1000, required: true, hint: 'The count can only be increased. This changes the mapping of keys to partitions.', value: fields.partitions, onInput: set('partitions') }),
   );
 }
 
 function DeleteTopic({ cluster, topic, onClose }) {
   const count = topic.partitions.reduce((sum, partition) => sum + (partition.end_offset - partition.start_offset), 0);
   const [remove, state] = useAction(async () => {
-    await change('DELETE', `${pathOf('topic', topic.name)}?cluster=${encodeURIComponent(cluster)}`);
+    await sendJson('DELETE', `${pathOf('topic', topic.name)}?cluster=${encodeURIComponent(cluster)}`);
     onClose();
-    go(['topics'], { cluster });
+    navigate(['topics'], { cluster });
   });
-  return h(DeleteDialog, { what: 'topic', name: topic.name, run: remove, state, onClose }, h('p', null, `${number(count)} events in ${topic.partitions.length} partitions are deleted, and the offsets that groups have committed for them.`));
+  return h(DeleteDialog, { resource: 'topic', name: topic.name, run: remove, state, onClose }, h('p', null, `${number(count)} events in ${topic.partitions.length} partitions will be deleted, along with the committed offsets for this topic.`));
 }

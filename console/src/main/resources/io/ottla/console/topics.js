@@ -1,22 +1,22 @@
-/** All topics, of one cluster or of all. */
+/** The topic list, for one cluster or all clusters. */
 
-import { h, useState } from './preact.js';
-import { change, get } from './api.js';
+import { get, sendJson } from './api.js';
 import { bytes, duration, number, rate } from './format.js';
 import { useAction, useLive } from './live.js';
-import { mayOperate } from './rights.js';
-import { go, link, refine, useRoute } from './route.js';
-import { Table, clusterColumn } from './table.js';
-import { Check, Dialog, Field, Form, Limit, Loaded, View } from './ui.js';
+import { canOperate } from './permissions.js';
+import { h, useState } from './preact.js';
+import { link, navigate, updateQuery, useRoute } from './route.js';
+import { clusterColumn, Table } from './table.js';
+import { Checkbox, Dialog, Field, Form, LimitField, Loaded, View } from './ui.js';
 
 const COMPRESSIONS = [{ value: '', label: 'Default' }, 'lz4', 'zstd', 'snappy', 'gzip', 'none'];
 const CLEANUPS = [
-  { value: 'delete', label: 'Delete events after some time' },
-  { value: 'compact', label: 'Keep the last event of each key' },
+  { value: 'delete', label: 'Delete events after the retention time' },
+  { value: 'compact', label: 'Compact: keep the latest event of each key' },
   { value: 'compact,delete', label: 'Both' },
 ];
 
-/** The columns that every list of topics has. */
+/** The columns common to all topic lists. */
 export const TOPIC_COLUMNS = [
   { name: 'name', value: (topic) => topic.name, show: (topic) => h('a', { href: link(['topic', topic.cluster, topic.name]) }, topic.name) },
   { name: 'in', title: 'published/s', isNumber: true, value: (topic) => topic.published_per_second, show: (topic) => rate(topic.published_per_second) },
@@ -39,47 +39,47 @@ export function Topics() {
   const live = useLive((signal) => get('/topic', { cluster, view: 'summary' }, signal), [cluster]);
   return h(
     View,
-    { title: cluster ? `Topics of ${cluster}` : 'Topics', actions: mayOperate() && h('button', { type: 'button', class: 'main', onClick: () => setCreating(true) }, 'Create a topic') },
+    { title: cluster ? `Topics of ${cluster}` : 'Topics', actions: canOperate() && h('button', { type: 'button', class: 'main', onClick: () => setCreating(true) }, 'Create a topic') },
     h(Loaded, { live }, ({ topics }) => {
       const shown = query.internal === 'true' ? topics : topics.filter((topic) => !topic.internal);
       return h(
         Table,
-        { label: 'Topics', columns: [...TOPIC_COLUMNS, ...DETAILS, ...clusterColumn(shown)], rows: shown, keyOf: (topic) => topic.topic_id, first: 'name', search: (topic) => topic.name, empty: 'There is no topic yet.' },
-        h(Check, { label: 'Internal topics', checked: query.internal === 'true', onInput: (checked) => refine({ internal: checked ? 'true' : '' }) }),
+        { label: 'Topics', columns: [...TOPIC_COLUMNS, ...DETAILS, ...clusterColumn(shown)], rows: shown, keyOf: (topic) => topic.topic_id, defaultSort: 'name', search: (topic) => topic.name, empty: 'No topics yet.' },
+        h(Checkbox, { label: 'Internal topics', checked: query.internal === 'true', onInput: (checked) => updateQuery({ internal: checked ? 'true' : '' }) }),
       );
     }),
     isCreating && h(CreateTopic, { cluster, onClose: () => setCreating(false) }),
   );
 }
 
-/** Creates a topic. If there is no cluster yet, the server creates one with it. */
+/** The dialog that creates a topic. If no cluster exists, the server creates one first. */
 export function CreateTopic({ cluster, onClose }) {
   const clusters = useLive((signal) => get('/cluster', {}, signal), [], 0).value?.clusters ?? [];
   const [fields, setFields] = useState({ name: '', cluster, partitions: '', retention_hours: '', compression: '', cleanup_policy: 'delete' });
   const set = (name) => (value) => setFields({ ...fields, [name]: value });
   const [create, state] = useAction(async () => {
     const { partitions, retention_hours: hours, compression, ...texts } = fields;
-    const topic = await change('POST', '/topic', {
+    const topic = await sendJson('POST', '/topic', {
       ...texts,
-      cluster: texts.cluster || clusters[0]?.name, // while they are not known, the server finds the only one
+      cluster: texts.cluster || clusters[0]?.name, // if the list has not loaded, the server defaults to the only cluster
       ...(compression && { compression }),
       ...(partitions && { partitions: Number(partitions) }),
       ...(hours && { retention_hours: Number(hours) }),
     });
     onClose();
-    go(['topic', topic.cluster, topic.name, 'produce']);
+    navigate(['topic', topic.cluster, topic.name, 'produce']);
   });
   return h(
     Dialog,
     { title: 'Create a topic', onClose },
     h(
       Form,
-      { send: 'Create', run: create, state },
+      { submitLabel: 'Create', run: create, state },
       h(Field, { label: 'Name', required: true, value: fields.name, onInput: set('name') }),
       clusters.length > 1 && h(Field, { label: 'Cluster', options: clusters.map((each) => each.name), value: fields.cluster || clusters[0].name, onInput: set('cluster') }),
       h(Field, { label: 'Partitions', type: 'number', min: 1, max: 1000, placeholder: 'Default', value: fields.partitions, onInput: set('partitions') }),
       h(Field, { label: 'Cleanup policy', options: CLEANUPS, value: fields.cleanup_policy, onInput: set('cleanup_policy') }),
-      fields.cleanup_policy !== 'compact' && h(Limit, { label: 'Retention in hours', unlimited: 'No time limit', step: 'any', placeholder: 'Default', value: fields.retention_hours, onInput: set('retention_hours') }),
+      fields.cleanup_policy !== 'compact' && h(LimitField, { label: 'Retention in hours', unlimited: 'No time limit', step: 'any', placeholder: 'Default', value: fields.retention_hours, onInput: set('retention_hours') }),
       h(Field, { label: 'Compression on disk', options: COMPRESSIONS, value: fields.compression, onInput: set('compression') }),
     ),
   );

@@ -1,26 +1,26 @@
-/** What was published and read in the last hour, and the lag of groups. */
+/** Charts of throughput and consumer lag over the last hour. */
 
-import { h } from './preact.js';
 import { get } from './api.js';
 import { Chart } from './chart.js';
 import { bytes, rate } from './format.js';
 import { useLive } from './live.js';
+import { h } from './preact.js';
 import { Loaded, Section } from './ui.js';
 
-/** At least so many intervals are drawn, also while a server is younger. */
-const FEWEST = 30;
+/** The minimum number of intervals shown, even if the server started more recently. */
+const MIN_INTERVALS = 30;
 
 /**
- * Prepares a chart of the last hour, from the first known value on.
+ * Builds the chart properties for the last hour, starting at the first available sample.
  *
- * @param {string} title gets the span that the chart really shows
+ * @param {string} title the displayed time span is appended to it
  * @param {!HistoryDocument} history
  * @param {!Array<{name: string, values: !Array<?number>}>} series
  */
 function chartOf(title, history, series) {
   const count = series[0].values.length;
   const known = series.map(({ values }) => values.findIndex((value) => value !== null)).filter((first) => first >= 0);
-  const first = Math.max(0, Math.min(count - FEWEST, ...known));
+  const first = Math.max(0, Math.min(count - MIN_INTERVALS, ...known));
   const until = history.until || Date.now();
   const minutes = Math.round(((count - first) * history.interval_ms) / 60_000);
   return {
@@ -30,8 +30,8 @@ function chartOf(title, history, series) {
   };
 }
 
-/** Returns the chart's lines for what was published and read, per second. */
-function flowsOf(title, history, published, read) {
+/** Builds the chart properties for the publish and read rates, per second. */
+function ratesOf(title, history, published, read) {
   const perSecond = (counts) => counts.map((count) => (count === null ? null : (count * 1000) / history.interval_ms));
   return chartOf(title, history, [
     { name: 'published', values: perSecond(published) },
@@ -40,9 +40,9 @@ function flowsOf(title, history, published, read) {
 }
 
 /**
- * Two charts of the last hour.
+ * Charts of the event and byte rates over the last hour.
  *
- * @param {{query: {cluster: string, topic: (string|undefined)}}} properties whose traffic it is
+ * @param {{query: {cluster: string, topic: (string|undefined)}}} properties selects the cluster or topic
  */
 export function Traffic({ query }) {
   const live = useLive((signal) => get('/history', query, signal), [JSON.stringify(query)], 10_000);
@@ -53,23 +53,23 @@ export function Traffic({ query }) {
       h(
         'div',
         { class: 'cards' },
-        h(Chart, { format: rate, ...flowsOf('Events per second', history, history.published_events, history.read_events) }),
-        h(Chart, { format: bytes, ...flowsOf('Bytes per second', history, history.published_bytes, history.read_bytes) }),
+        h(Chart, { format: rate, ...ratesOf('Events per second', history, history.published_events, history.read_events) }),
+        h(Chart, { format: bytes, ...ratesOf('Bytes per second', history, history.published_bytes, history.read_bytes) }),
       ),
     ),
   );
 }
 
-/** One chart for the events of all these clusters, of which there is at least one. */
+/** A chart of the combined event rate of `clusters`, which must not be empty. */
 export function TotalTraffic({ clusters }) {
   const live = useLive((signal) => Promise.all(clusters.map((cluster) => get('/history', { cluster }, signal))), [clusters.join()], 10_000);
   const sum = (lists) => lists.reduce((sums, counts) => sums.map((soFar, index) => (soFar === null ? counts[index] : soFar + counts[index])));
   return h(Loaded, { live }, (all) =>
-    h(Chart, { format: rate, ...flowsOf('Events per second', all[0], sum(all.map((each) => each.published_events)), sum(all.map((each) => each.read_events))) }),
+    h(Chart, { format: rate, ...ratesOf('Events per second', all[0], sum(all.map((each) => each.published_events)), sum(all.map((each) => each.read_events))) }),
   );
 }
 
-/** The events that a group has not committed, over the last hour. */
+/** A chart of a group's lag over the last hour. */
 export function LagHistory({ cluster, group }) {
   const live = useLive((signal) => get('/history', { cluster, group }, signal), [cluster, group], 10_000);
   return h(Loaded, { live }, (history) => h(Chart, { format: rate, ...chartOf('Lag', history, [{ name: 'lag', values: history.lag }]) }));

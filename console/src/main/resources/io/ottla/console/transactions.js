@@ -1,22 +1,22 @@
-/** The open transactions for which a topic's readers wait. */
+/** Open transactions that block the readers of a topic. */
 
-import { h, useState } from './preact.js';
-import { change, get, pathOf } from './api.js';
+import { get, pathOf, sendJson } from './api.js';
 import { time } from './format.js';
 import { useAction, useLive } from './live.js';
-import { mayOperate } from './rights.js';
+import { canOperate } from './permissions.js';
+import { h, useState } from './preact.js';
 import { Dialog, Form, Notice } from './ui.js';
 
-/** Most transactions end sooner, and would only flicker. */
+/** Younger transactions are hidden. Most complete within this time, and their notices would only flicker. */
 const SHOWN_AFTER_MS = 3000;
 
-/** A notice for each transaction that holds the topic's readers back; nothing if there is none. */
+/** Shows a notice for each transaction that holds back the topic's last stable offset. */
 export function OpenTransactions({ cluster, topic }) {
   const live = useLive((signal) => get(pathOf('transaction'), { cluster }, signal), [cluster]);
-  const [chosen, choose] = useState(null);
+  const [selected, setSelected] = useState(null);
   const [abort, state] = useAction(async () => {
-    await change('DELETE', `${pathOf('transaction', chosen)}?cluster=${encodeURIComponent(cluster)}`);
-    choose(null);
+    await sendJson('DELETE', `${pathOf('transaction', selected)}?cluster=${encodeURIComponent(cluster)}`);
+    setSelected(null);
     live.reload();
   });
   const open = (live.value?.transactions ?? []).filter(({ since, partitions }) => Date.now() - Date.parse(since) > SHOWN_AFTER_MS && partitions.some((one) => one.topic === topic));
@@ -25,15 +25,15 @@ export function OpenTransactions({ cluster, topic }) {
       h(
         Notice,
         { kind: 'warning', key: id },
-        `Readers wait for the transaction of ${id}, which is open since ${time(Date.parse(since))}. `,
-        mayOperate() && h('button', { type: 'button', onClick: () => choose(id) }, `Abort ${id}`),
+        `Readers are blocked by the transaction of ${id}, open since ${time(Date.parse(since))}. `,
+        canOperate() && h('button', { type: 'button', onClick: () => setSelected(id) }, `Abort ${id}`),
       ),
     ),
-    chosen &&
+    selected &&
       h(
         Dialog,
-        { title: `Abort the transaction of ${chosen}`, onClose: () => choose(null) },
-        h(Form, { send: 'Abort transaction', kind: 'danger', run: abort, state }, h('p', null, 'Its events are dropped in all topics, and its producer has to start again.')),
+        { title: `Abort the transaction of ${selected}`, onClose: () => setSelected(null) },
+        h(Form, { submitLabel: 'Abort transaction', kind: 'danger', run: abort, state }, h('p', null, 'Its events will be discarded in all topics. Its producer will be fenced and must be restarted.')),
       ),
   ];
 }

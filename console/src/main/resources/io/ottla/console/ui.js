@@ -1,23 +1,23 @@
-/** The parts that all views are made of. */
+/** Shared UI components. */
 
 import { h, useEffect, useId, useRef, useState } from './preact.js';
 import { link } from './route.js';
 
-/** Whether the page shows its first view. Its reader then begins at the top, and not at the heading. */
-let isFirst = true;
+/** True until the first view is mounted. On page load, focus stays at the top of the page instead of moving to the heading. */
+let isFirstView = true;
 
-/** A view with its heading, and buttons beside it. Its heading gets the focus if the link that led here is gone with the last view. */
+/** A view with a heading and actions. The heading receives focus if navigation removed the focused element. */
 export function View({ title, actions, children }) {
   const heading = useRef(null);
   useEffect(() => {
     document.title = `${title} · Ottla`;
   }, [title]);
   useEffect(() => {
-    if (!isFirst && document.activeElement === document.body) {
+    if (!isFirstView && document.activeElement === document.body) {
       heading.current.focus();
     }
     scrollTo(0, 0);
-    isFirst = false;
+    isFirstView = false;
   }, []);
   return h(
     'main',
@@ -28,10 +28,10 @@ export function View({ title, actions, children }) {
 }
 
 /**
- * Links to the parts of a view, the present one marked.
+ * Tab navigation, with the current tab marked.
  *
  * @param {{label: string, base: !Array<string>, tabs: !Array<!Array<string>>, current: string}} properties
- *   each tab has the last part of its address, which is empty for the first one, and its title
+ *   each tab is a pair of its last path segment (empty for the first tab) and its title
  */
 export function Tabs({ label, base, tabs, current }) {
   return h(
@@ -41,7 +41,7 @@ export function Tabs({ label, base, tabs, current }) {
   );
 }
 
-/** A part of a view with its own heading. */
+/** A section of a view, with a heading. */
 export function Section({ title, actions, children }) {
   const id = useId();
   return h(
@@ -65,38 +65,38 @@ const ICONS = {
   idle: 'M9 7v10M15 7v10',
 };
 
-/** A small picture beside a text. */
+/** A decorative icon. */
 export function Icon({ name }) {
   return h('svg', { class: 'icon', viewBox: '0 0 24 24', 'aria-hidden': true }, h('path', { d: ICONS[name] }));
 }
 
-/** A state in a word or two. Its tone is `good`, `warning`, `error`, `idle` or the state of a broker. */
+/** A short status label. `tone` is `good`, `warning`, `error`, `idle` or a broker state. */
 export function Badge({ tone, text }) {
   return h('span', { class: `badge ${tone}` }, text);
 }
 
-/** A sentence at the top of a view. Its tone is `good`, `warning` or `idle`. */
-export function Verdict({ tone, children }) {
+/** A health message at the top of a view. `tone` is `good`, `warning` or `idle`. */
+export function HealthStatus({ tone, children }) {
   return h('p', { class: `health ${tone}`, role: 'status' }, h(Icon, { name: tone }), children);
 }
 
-/** The four main numbers of a view. Each has a name, a value and perhaps a unit. */
+/** The four key statistics of a view, each with a name, a value and an optional unit. */
 export function Stats({ stats }) {
   return h('dl', { class: 'stats' }, stats.map(([name, value, unit]) => h('div', { key: name }, h('dt', null, name), h('dd', null, value, unit && h('small', null, ` ${unit}`)))));
 }
 
-/** The last part of a view, far from the everyday buttons. `children` says what is lost. */
-export function DeleteSection({ what, onClick, children }) {
-  return h(Section, { title: 'Danger zone' }, h('div', { class: 'card title' }, h('span', { class: 'quiet' }, children), h('button', { type: 'button', class: 'danger', onClick }, `Delete this ${what}`)));
+/** The delete button, placed at the end of a view, away from routine actions. `children` describes what will be deleted. */
+export function DeleteSection({ resource, onClick, children }) {
+  return h(Section, { title: 'Danger zone' }, h('div', { class: 'card title' }, h('span', { class: 'muted' }, children), h('button', { type: 'button', class: 'danger', onClick }, `Delete this ${resource}`)));
 }
 
-/** Something to know: an `error`, a `warning` or an `info`. */
+/** A message. `kind` is `error`, `warning` or `info`. */
 export function Notice({ kind = 'info', children }) {
   return h('p', { class: `notice ${kind}`, role: kind === 'error' ? 'alert' : 'status' }, children);
 }
 
-/** What the server refused, and whether it helps to try again. Nothing if there is no problem. */
-export function Refusal({ problem, retry }) {
+/** An error message with an optional retry button. Renders nothing if `problem` is null. */
+export function ErrorNotice({ problem, retry }) {
   return (
     problem &&
     h(
@@ -110,39 +110,39 @@ export function Refusal({ problem, retry }) {
 }
 
 /**
- * What was loaded, with the states in which there is nothing to show.
+ * Renders the result of `useLive`, including its loading and error states.
  *
  * @param {{live: {value: ?, problem: ?Error, isLoading: boolean, reload: function(): void}, children: function(?): ?}} properties
  */
 export function Loaded({ live, children }) {
   return [
-    h(Refusal, { problem: live.problem, retry: live.reload }),
+    h(ErrorNotice, { problem: live.problem, retry: live.reload }),
     live.value !== null ? children(live.value) : live.isLoading && h('p', { class: 'loading', role: 'status' }, 'Loading…'),
   ];
 }
 
-/** What was loaded, if the caller may see it; others get one quiet sentence. */
-export function ForSome({ live, children }) {
-  return live.problem?.status === 403 ? h('p', { class: 'empty' }, 'Only administrators see this.') : h(Loaded, { live }, children);
+/** Like `Loaded`, but shows a short hint instead of an error on 403. */
+export function AdminOnly({ live, children }) {
+  return live.problem?.status === 403 ? h('p', { class: 'empty' }, 'Administrator access is required.') : h(Loaded, { live }, children);
 }
 
-/** A window above the view. It closes with Escape, and the focus goes back to where it was. */
+/** A modal dialog. Escape closes it, and focus returns to the previously focused element. */
 export function Dialog({ title, onClose, isWide, children }) {
   const element = useRef(null);
-  const isGone = useRef(false);
+  const isUnmounted = useRef(false);
   const id = useId();
   useEffect(() => {
     const dialog = element.current;
     dialog.showModal();
     dialog.querySelector('input, select, textarea')?.focus();
     return () => {
-      isGone.current = true;
-      dialog.close(); // a dialog that is only removed does not give the focus back
+      isUnmounted.current = true;
+      dialog.close(); // removing a dialog without closing it does not restore focus
     };
   }, []);
   return h(
     'dialog',
-    { ref: element, onClose: () => !isGone.current && onClose(), class: isWide ? 'wide' : '', 'aria-labelledby': id },
+    { ref: element, onClose: () => !isUnmounted.current && onClose(), class: isWide ? 'wide' : '', 'aria-labelledby': id },
     h(
       'header',
       { class: 'title' },
@@ -153,7 +153,7 @@ export function Dialog({ title, onClose, isWide, children }) {
   );
 }
 
-/** A labelled input; `options` makes it a list to choose from, `rows` a text of several lines. A compact one has its label inside. */
+/** A labelled input. `options` makes it a select, and `rows` a textarea. `isCompact` shows the label as a placeholder. */
 export function Field({ label, hint, error, isCompact, options, rows, value, onInput, ...rest }) {
   const id = useId();
   const common = { id, value, onInput: (event) => onInput(event.target.value), 'aria-describedby': hint ? `${id}-hint` : undefined, 'aria-invalid': Boolean(error), ...rest };
@@ -167,26 +167,26 @@ export function Field({ label, hint, error, isCompact, options, rows, value, onI
   return h(
     'div',
     { class: 'field' },
-    h('label', { for: id, class: isCompact ? 'unseen' : '' }, label),
+    h('label', { for: id, class: isCompact ? 'visually-hidden' : '' }, label),
     input,
     hint && h('small', { id: `${id}-hint` }, hint),
     error && h(Notice, { kind: 'error' }, error),
   );
 }
 
-/** A number, with a box labelled `unlimited` that stands for the API's -1. */
-export function Limit({ unlimited, value, onInput, ...rest }) {
+/** A number input with a checkbox, labelled `unlimited`, that sets the value to -1. */
+export function LimitField({ unlimited, value, onInput, ...rest }) {
   const isOff = value === '-1';
   return h(
     'div',
     { class: 'limit' },
     h(Field, { type: 'number', min: 0, disabled: isOff, value: isOff ? '' : value, onInput, ...rest }),
-    h(Check, { label: unlimited, checked: isOff, onInput: (checked) => onInput(checked ? '-1' : '') }),
+    h(Checkbox, { label: unlimited, checked: isOff, onInput: (checked) => onInput(checked ? '-1' : '') }),
   );
 }
 
-/** A labelled box to tick. */
-export function Check({ label, checked, onInput, ...rest }) {
+/** A labelled checkbox. */
+export function Checkbox({ label, checked, onInput, ...rest }) {
   const id = useId();
   return h(
     'div',
@@ -197,12 +197,12 @@ export function Check({ label, checked, onInput, ...rest }) {
 }
 
 /**
- * A form with a button that sends it, and what the server refused.
+ * A form with a submit button and an error message.
  *
- * @param {{send: string, run: function(): void, state: {isRunning: boolean, problem: ?Error}, isDisabled: (boolean|undefined),
+ * @param {{submitLabel: string, run: function(): void, state: {isRunning: boolean, problem: ?Error}, isDisabled: (boolean|undefined),
  *   kind: (string|undefined), children: ?}} properties
  */
-export function Form({ send, run, state, isDisabled, kind = '', children }) {
+export function Form({ submitLabel, run, state, isDisabled, kind = '', children }) {
   const submit = (event) => {
     event.preventDefault();
     run();
@@ -211,36 +211,36 @@ export function Form({ send, run, state, isDisabled, kind = '', children }) {
     'form',
     { onSubmit: submit },
     children,
-    h(Refusal, { problem: state.problem }),
-    h('div', { class: 'actions' }, h('button', { type: 'submit', class: `main ${kind}`, disabled: isDisabled || state.isRunning }, state.isRunning ? 'Working…' : send)),
+    h(ErrorNotice, { problem: state.problem }),
+    h('div', { class: 'actions' }, h('button', { type: 'submit', class: `main ${kind}`, disabled: isDisabled || state.isRunning }, state.isRunning ? 'Working…' : submitLabel)),
   );
 }
 
-/** A dialog that deletes something once its name is typed. `children` says what is lost. */
-export function DeleteDialog({ what, name, run, state, onClose, children }) {
+/** A delete confirmation that requires typing the resource's name. `children` describes what will be deleted. */
+export function DeleteDialog({ resource, name, run, state, onClose, children }) {
   const [typed, setTyped] = useState('');
   return h(
     Dialog,
-    { title: `Delete ${what} ${name}`, onClose },
+    { title: `Delete ${resource} ${name}`, onClose },
     h(
       Form,
-      { send: `Delete ${what}`, kind: 'danger', run, state, isDisabled: typed !== name },
+      { submitLabel: `Delete ${resource}`, kind: 'danger', run, state, isDisabled: typed !== name },
       children,
       h(Field, { label: `Type ${name} to confirm`, value: typed, onInput: setTyped }),
     ),
   );
 }
 
-/** Names and their values, one below the other. */
-export function Facts({ facts }) {
+/** A list of name-value pairs. */
+export function PropertyList({ items }) {
   return h(
     'dl',
     { class: 'facts' },
-    facts.filter(Boolean).map(([name, value]) => h('div', { key: name }, h('dt', null, name), h('dd', null, value))),
+    items.filter(Boolean).map(([name, value]) => h('div', { key: name }, h('dt', null, name), h('dd', null, value))),
   );
 }
 
-/** A button that copies a text, and says so. */
+/** A button that copies text to the clipboard and shows a brief confirmation. */
 export function CopyButton({ text, children }) {
   const [isCopied, setCopied] = useState(false);
   const copy = async () => {

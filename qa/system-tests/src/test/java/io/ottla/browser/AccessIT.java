@@ -81,17 +81,17 @@ class AccessIT {
     assertThat(console.rows("Audit log").first()).containsText("POST /token");
     console.click("Sign out");
     signIn(token);
-    assertThat(console.text("Only administrators see this.")).isVisible();
+    assertThat(console.text("Administrator access is required.")).isVisible();
     console.link("You").click();
-    assertThat(console.text("You are shop, and may: describe:*")).isVisible();
+    assertThat(console.text("Signed in as shop. Permissions: describe:*")).isVisible();
     console.link("Topics").click();
-    assertThat(console.text("There is no topic yet.").or(console.link("orders"))).isVisible();
+    assertThat(console.text("No topics yet.").or(console.link("orders"))).isVisible();
     assertThat(console.button("Create a topic")).hasCount(0);
 
     tokens.revoke("shop");
 
     assertThat(console.page().getByRole(AriaRole.ALERT))
-        .containsText("does not accept", new ContainsTextOptions().setTimeout(15_000));
+        .containsText("This token is invalid", new ContainsTextOptions().setTimeout(15_000));
   }
 
   private static Locator.FilterOptions withText(String text) {

@@ -30,7 +30,7 @@ import tools.jackson.databind.JsonNode;
 
 /** Looking at events, searching in them, and publishing. */
 class EventsIT {
-  private static final String EVENTS = "Events, the newest first";
+  private static final String EVENTS = "Events, newest first";
 
   /** An address with a range of time. */
   private static final Pattern RANGE = Pattern.compile(".*since=([^&]*)&until=([^&]*).*");
@@ -151,13 +151,13 @@ class EventsIT {
     publish("again", "\"key\":\"k\",\"value\":{\"a\":1}");
     console.open("topic/c1/again");
     row("k").getByRole(AriaRole.BUTTON).click();
-    console.click("Edit and send again");
+    console.click("Edit and republish");
     assertThat(console.field("Key")).hasValue("k");
     console.field("Value").fill("{\"a\":");
     assertThat(console.button("Publish")).isDisabled();
     assertThat(console.page().getByRole(AriaRole.ALERT)).containsText("not valid JSON");
     console.field("Value").fill("{\"a\":2}");
-    console.field("How many").fill("3");
+    console.field("Number of copies").fill("3");
     console.field("Partition").fill("2");
 
     console.click("Publish");
@@ -180,7 +180,7 @@ class EventsIT {
     console.open("topic/c1/same");
     assertThat(row("2026-12-23 ERROR disk")).hasCount(1);
     row("2026-12-23 ERROR disk").getByRole(AriaRole.BUTTON).click();
-    console.click("Edit and send again");
+    console.click("Edit and republish");
     assertThat(console.field("Value")).hasValue("2026-12-23 ERROR disk");
 
     console.click("Publish");
@@ -206,7 +206,7 @@ class EventsIT {
     }
     assertThat(console.text("1 events received, none missing")).isVisible();
 
-    console.click("Continue");
+    console.click("Resume");
 
     assertThat(console.text("21 events received, none missing")).isVisible();
   }
@@ -221,7 +221,7 @@ class EventsIT {
     publish("part", "\"value\":1,\"partition\":0");
     publish("part", "\"value\":2,\"partition\":1");
 
-    console.click("Continue");
+    console.click("Resume");
 
     assertThat(console.rows("New events").locator("td.value")).hasText(new String[] {"2"});
   }
@@ -404,10 +404,10 @@ class EventsIT {
   void aLinkLeadsToAnOffset() {
     console.open("topic/c1/quakes?partition=0&offset=600");
 
-    assertThat(console.rows("Events from an offset on")).hasCount(50);
-    assertThat(console.rows("Events from an offset on").first()).containsText("600");
+    assertThat(console.rows("Events in offset order")).hasCount(50);
+    assertThat(console.rows("Events in offset order").first()).containsText("600");
     console.click("Newer events");
-    assertThat(console.rows("Events from an offset on")).hasCount(93);
+    assertThat(console.rows("Events in offset order")).hasCount(93);
   }
 
   @Test

@@ -21,7 +21,7 @@ class EverydayTasksIT {
   /** Each partition of the first topic gets five events that are an hour old. */
   @BeforeAll
   static void createTheFirstTopic() throws IOException, InterruptedException {
-    assertThat(console.text("There is no cluster yet.")).isVisible();
+    assertThat(console.text("No clusters yet.")).isVisible();
     console.click("Create a topic");
     console.field("Name").fill("orders");
     console.field("Partitions").fill("3");
@@ -116,7 +116,7 @@ class EverydayTasksIT {
     commit("shifted", 2);
     console.open("group/main/shifted");
     console.click("Reset offsets");
-    console.field("Continue at").selectOption("shift");
+    console.field("Reset to").selectOption("shift");
     console.field("Number of events").fill("1");
     assertThat(console.button("Preview")).isDisabled();
     console.field("Partition").selectOption("2");
@@ -125,7 +125,7 @@ class EverydayTasksIT {
     console.field("New offset of partition 2").fill("4");
     assertThat(console.dialog()).containsText("and 2 will be skipped");
 
-    console.click("Move the offsets");
+    console.click("Apply reset");
 
     assertThat(console.dialog()).hasCount(0);
     assertThat(commits("shifted")).containsExactly("2", "2", "4");
@@ -136,12 +136,12 @@ class EverydayTasksIT {
     commit("raced", 4);
     console.open("group/main/raced");
     console.click("Reset offsets");
-    console.field("Continue at").selectOption("latest");
+    console.field("Reset to").selectOption("latest");
     console.click("Preview");
     assertThat(console.dialog()).containsText("and 3 will be skipped");
     commit("raced", 1);
 
-    console.click("Move the offsets");
+    console.click("Apply reset");
 
     assertThat(console.dialog()).containsText("Nothing was changed.");
     assertThat(commits("raced")).containsOnly("1");

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Somebody who has nothing but the console begins. */
 class FirstStepsIT {
-  private static final String EVENTS = "Events, the newest first";
+  private static final String EVENTS = "Events, newest first";
   private static final int MANY = 1_000_000;
   private static final long MOST_MS = 3_000;
 

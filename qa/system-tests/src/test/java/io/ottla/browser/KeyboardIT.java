@@ -12,7 +12,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The main tasks, done with nothing but the keys of a keyboard. */
 class KeyboardIT {
-  private static final String EVENTS = "Events, the newest first";
+  private static final String EVENTS = "Events, newest first";
 
   /** After so many steps, whoever looks for something has given up. */
   private static final int MOST_STEPS = 60;
@@ -108,7 +108,7 @@ class KeyboardIT {
     Locator reset = console.button("Reset offsets");
     assertThat(reset).isEnabled();
     press(reset);
-    Locator field = console.field("Continue at");
+    Locator field = console.field("Reset to");
     assertThat(field).isFocused();
 
     for (int i = 0; i < 10; i++) {
@@ -117,7 +117,7 @@ class KeyboardIT {
     }
 
     press(console.button("Preview"));
-    press(console.button("Move the offsets"));
+    press(console.button("Apply reset"));
     assertThat(console.dialog()).hasCount(0);
     assertThat(reset).isFocused();
   }

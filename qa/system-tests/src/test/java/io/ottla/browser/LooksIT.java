@@ -41,12 +41,12 @@ class LooksIT {
   private static final Map<String, String> VIEWS =
       new TreeMap<>(
           Map.ofEntries(
-              Map.entry("", "refuses new events"),
+              Map.entry("", "rejects new events"),
               Map.entry("cluster/c1", "Events per second"),
               Map.entry("topics", "quakes"),
               Map.entry("topic/c1/quakes", "Older events"),
               Map.entry("topic/c1/quakes?tail=true", "Waiting for new events."),
-              Map.entry("topic/c1/quakes/produce", "How many"),
+              Map.entry("topic/c1/quakes/produce", "Number of copies"),
               Map.entry("topic/c1/quakes/partitions", "Events per second"),
               Map.entry("topic/c1/quakes/settings", "Delete this topic"),
               Map.entry("topic/c1/quakes/groups", "readers"),
@@ -60,7 +60,7 @@ class LooksIT {
               Map.entry("access/consumers", "readers"),
               Map.entry("access/producers", "web-1"),
               Map.entry("access/audit", "POST /cluster"),
-              Map.entry("nowhere", "There is no such page.")));
+              Map.entry("nowhere", "This page does not exist.")));
 
   /** Hides the page, or shows it again, as far as its scripts can tell. */
   private static final String HIDDEN =
@@ -168,7 +168,7 @@ class LooksIT {
     dialog("topic/c1/quakes/settings", "Delete this topic");
     dialog("group/c1/idle", "Reset offsets", "Preview");
     console.open("topic/c1/quakes");
-    console.rows("Events, the newest first").first().click();
+    console.rows("Events, newest first").first().click();
     assertThat(console.button("Copy link")).isVisible();
     inspect("event");
     dialog("topic/c1/quakes?event=0-0&group=idle", "Skip for a group…");
@@ -197,13 +197,13 @@ class LooksIT {
     console.expectRefusals();
     Page page = console.page();
     answer("**/topic?*", route -> {}, "loading", "topics", "Loading…");
-    answer("**/topic?*", json(200, "{\"topics\":[]}"), "no-topics", "topics", "There is no topic");
-    answer("**/group?*", json(200, "{\"groups\":[]}"), "no-groups", "groups", "There is no group");
-    answer("**/cluster", json(200, "{\"clusters\":[]}"), "no-clusters", "", "no cluster yet");
+    answer("**/topic?*", json(200, "{\"topics\":[]}"), "no-topics", "topics", "No topics");
+    answer("**/group?*", json(200, "{\"groups\":[]}"), "no-groups", "groups", "No consumer groups");
+    answer("**/cluster", json(200, "{\"clusters\":[]}"), "no-clusters", "", "No clusters yet");
     answer("**/search?*", route -> {}, "searching", "topic/c1/quakes", "0 events searched");
     String problem = "{\"code\":\"no_leader\",\"detail\":\"partition 0 of quakes has no leader\"}";
     answer("**/search?*", json(503, problem), "no-leader", "topic/c1/quakes", "has no leader");
-    answer("**/*", Route::abort, "no-answer", "groups", "The server does not answer.");
+    answer("**/*", Route::abort, "no-answer", "groups", "The server is not responding.");
     console.open("topic/c1/orders");
     assertThat(console.text("No events.")).isVisible();
     picture("state-no-events");

@@ -59,7 +59,7 @@ class NodesIT {
     nodes.node(3).kill();
 
     assertThat(listed.nth(2))
-        .containsText("does not answer", new ContainsTextOptions().setTimeout(30_000));
+        .containsText("is unreachable", new ContainsTextOptions().setTimeout(30_000));
     assertThat(console.text("1 of 3 not running"))
         .isVisible(new IsVisibleOptions().setTimeout(30_000));
   }

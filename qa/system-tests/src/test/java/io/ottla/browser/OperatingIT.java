@@ -63,7 +63,7 @@ class OperatingIT {
     assertThat(at(2, "led").locator(".leads").or(at(3, "led").locator(".leads"))).hasCount(3);
     publish("led", 3);
     console.open("topic/c1/led/partitions");
-    assertThat(console.page().getByTitle("broker 1: not there")).hasCount(3);
+    assertThat(console.page().getByTitle("broker 1: offline")).hasCount(3);
     console.open("cluster/c1");
     console.click("Start broker 1");
     assertThat(at(1, "led").locator(".leads")).hasCount(1);
@@ -83,11 +83,11 @@ class OperatingIT {
     console.open("");
 
     assertThat(console.page().locator("section").filter(withText("Disks")))
-        .containsText(Pattern.compile("data.* GiB free. Ottla refuses new events"));
-    Locator shown = console.page().locator("section").filter(withText("Set aside"));
+        .containsText(Pattern.compile("data.* GiB free. Ottla rejects new events"));
+    Locator shown = console.page().locator("section").filter(withText("Quarantined directories"));
     assertThat(shown).containsText(aside.toRealPath().toString());
     assertThat(shown).containsText("2.9 KiB since 2026-01-02 08:34:05");
-    assertThat(shown).containsText("from before its broker was created again");
+    assertThat(shown).containsText("from before its broker was recreated");
     console.open("cluster/c1");
     assertThat(shown).containsText(aside.getFileName().toString());
     Files.delete(aside.resolve("old"));
@@ -114,7 +114,7 @@ class OperatingIT {
     console.open("");
 
     assertThat(console.page().getByRole(AriaRole.ALERT).first())
-        .containsText(Pattern.compile("The disk of .* is full: 1.0 MiB are free"));
+        .containsText(Pattern.compile("The disk of .* is full: 1.0 MiB free"));
     assertThat(console.text("on broker 3 of cluster c1 is 20,000 entries behind").first())
         .isVisible();
     console.page().unroute("**/metrics?*");
@@ -168,14 +168,14 @@ class OperatingIT {
 
   private static void move(String target, String value) {
     console.click("Reset offsets");
-    console.field("Continue at").selectOption(target);
+    console.field("Reset to").selectOption(target);
     console.field("Partition").selectOption("all");
     if (!value.isEmpty()) {
       console.page().locator("dialog input").fill(value);
     }
     console.click("Preview");
     assertThat(console.text("will be read again")).isVisible();
-    console.click("Move the offsets");
+    console.click("Apply reset");
     assertThat(console.page().locator("dialog")).hasCount(0);
   }
 
@@ -251,12 +251,12 @@ class OperatingIT {
     console.field("Partitions").fill("4");
     console.field("Retention in hours").fill("1.5");
     console.click("Save");
-    assertThat(console.text("events for 90 minutes")).isVisible();
+    assertThat(console.text("90 minutes")).isVisible();
     JsonNode topic = console.api().get("/topic/life").expect(200);
     assertThat(topic.required("num_partitions").asInt()).isEqualTo(4);
     console.field("No time limit").check();
     console.click("Save");
-    assertThat(console.text("events without limit")).isVisible();
+    assertThat(console.text("unlimited")).isVisible();
 
     console.click("Delete this topic");
     assertThat(console.button("Delete topic")).isDisabled();
@@ -328,12 +328,12 @@ class OperatingIT {
     console.api().delete("/consumer/" + consumer.required("consumer_id").asLong()).expect(204);
     assertThat(console.text("This group has no active member.")).isVisible();
     console.click("Reset offsets");
-    console.field("Continue at").selectOption("shift");
+    console.field("Reset to").selectOption("shift");
     console.field("Partition").selectOption("all");
     console.field("Number of events").fill("-2");
     console.click("Preview");
     assertThat(console.text("6 events will be read again, and 0 will be skipped.")).isVisible();
-    console.click("Move the offsets");
+    console.click("Apply reset");
 
     assertThat(console.stat("Lag")).hasText("12 events");
     console.click("Delete this group");

@@ -33,12 +33,12 @@ class QueuePageIT {
     console.link("steered").click();
     assertThat(console.text("<b>no markup</b>")).hasCount(4);
 
-    console.button("Send again").first().click();
+    console.button("Redrive").first().click();
     assertThat(console.rows("Dead letters")).hasCount(3);
     console.button("Discard").first().click();
-    console.click("Discard for good");
+    console.click("Discard permanently");
     assertThat(console.stat("Dead")).hasText("2");
-    console.click("Send all again");
-    assertThat(console.text("There are none.")).isVisible();
+    console.click("Redrive all");
+    assertThat(console.text("No dead letters.")).isVisible();
   }
 }

@@ -50,7 +50,7 @@ class ScaleIT {
     each(GROUPS, i -> api.get("/events?topic=t-%05d&group=g-%04d".formatted(i, i)));
 
     time("topics", console.link("t-00000"));
-    assertThat(console.text("%,d in all".formatted(TOPICS + 1))).isVisible();
+    assertThat(console.text("%,d total".formatted(TOPICS + 1))).isVisible();
     Locator last = console.link("t-09999");
     console.page().locator(".rows").evaluate("box => box.scrollTop = box.scrollHeight");
     assertThat(last).isVisible();

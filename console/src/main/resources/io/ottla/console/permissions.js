@@ -1,0 +1,63 @@
+/** Determines which actions the UI offers, based on the user's permissions and the read-only switch. */
+
+import { get } from './api.js';
+
+const READ_ONLY = 'ottla-read-only';
+
+let permissions = [];
+let isUnrestricted = true;
+let name = '';
+
+/**
+ * Loads the user's permissions. Until then, or after a failure other than 401, all actions are offered; the server still enforces access.
+ */
+export async function loadPermissions() {
+  try {
+    const principal = await get('/caller');
+    isUnrestricted = principal.authentication === 'none';
+    permissions = principal.rights;
+    name = principal.name ?? '';
+  } catch (problem) {
+    isUnrestricted = problem.status !== 401;
+    permissions = [];
+    name = '';
+  }
+}
+
+/** Returns the principal's name, or an empty string if it is unknown. */
+export function principalName() {
+  return name;
+}
+
+/** Returns whether read-only mode is enabled in this browser tab. */
+export function isReadOnly() {
+  return sessionStorage.getItem(READ_ONLY) === 'true';
+}
+
+/** Enables or disables read-only mode for this browser tab. */
+export function setReadOnly(isOn) {
+  sessionStorage.setItem(READ_ONLY, String(isOn));
+}
+
+/** Returns whether the user may create, change and delete topics, clusters and groups. */
+export function canOperate() {
+  return !isReadOnly() && (isUnrestricted || permissions.includes('admin') || permissions.includes('operator'));
+}
+
+/** Returns whether the user may manage tokens. */
+export function canAdminister() {
+  return !isReadOnly() && (isUnrestricted || permissions.includes('admin'));
+}
+
+/** Returns whether the user may publish to a topic. */
+export function canProduce(cluster, topic) {
+  return canOperate() || (!isReadOnly() && permissions.some((grant) => grant.startsWith('produce:') && matchesTopic(grant.slice('produce:'.length).split('@')[0], cluster, topic)));
+}
+
+/** Returns whether a grant pattern such as `orders-*` or `c1/orders` matches the topic. */
+function matchesTopic(pattern, cluster, topic) {
+  const slash = pattern.indexOf('/');
+  const grantCluster = slash < 0 ? cluster : pattern.slice(0, slash);
+  const name = pattern.slice(slash + 1);
+  return grantCluster === cluster && (name.endsWith('*') ? topic.startsWith(name.slice(0, -1)) : name === topic);
+}
