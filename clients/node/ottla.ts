@@ -1,25 +1,25 @@
-// A client of Ottla's HTTP API for Node 20 and later, without dependencies. docs/clients.md is its guide.
+// A dependency-free client for the Ottla HTTP API, for Node 20 and later. See docs/clients.md.
 
-/** An event to publish. Its fields have the names of the HTTP API. */
+/** An event to publish. The field names match the HTTP API. */
 export interface NewEvent {
-  /** 1 to 256 bytes; a random UUID by default. The server does not append an id again while it remembers that id. */
+  /** The deduplication id, 1 to 256 bytes. A partition drops duplicates within its deduplication window. Default: a random UUID. */
   id?: string;
-  /** Events of one key are in one partition, in their order. */
+  /** Events with the same key go to the same partition, which preserves their order. */
   key?: string | null;
   key_base64?: string;
-  /** Anything that `JSON.stringify` takes. An event without a value is a tombstone. */
+  /** Any value that `JSON.stringify` accepts. An event without a value is a tombstone. */
   value?: unknown;
   value_base64?: string;
   headers?: Record<string, string>;
   header_list?: { name: string; value?: string | null; value_base64?: string }[];
   partition?: number;
-  /** Milliseconds since 1970. */
+  /** Milliseconds since the Unix epoch. Default: the time of the request. */
   timestamp?: number;
-  /** Queues hold the event back for this time. */
+  /** The delay before queues deliver the event, in milliseconds, up to 30 days. Consumers and streams receive it immediately. */
   delay_ms?: number;
 }
 
-/** An event that was read. A value that is not JSON is in `value_base64`. Nothing checks that `value` is a `T`. */
+/** An event read from a topic. A non-JSON value is in `value_base64`. The type of `value` is not checked at run time. */
 export interface StoredEvent<T = unknown> extends NewEvent {
   topic: string;
   partition: number;
@@ -28,45 +28,52 @@ export interface StoredEvent<T = unknown> extends NewEvent {
   value: T;
 }
 
-/** The place of a published event. `repeated` is true if an earlier request had appended it. */
+/** The position of a published event. `repeated` is true if it was a duplicate of an event that an earlier request appended. */
 export type Receipt = { partition: number; offset: number; repeated: boolean };
 
 export interface Options {
   token?: string;
   /** Needed only if several clusters have a topic of the same name. */
   cluster?: string;
-  /** No retry of a publish begins after this time; 120,000 by default. Readers retry without a limit. */
+  /** How long a publish is retried, in milliseconds. Default: 120,000. Reads are retried indefinitely. */
   retryMs?: number;
-  /** Gets the failures that the client handles itself; `console.warn` by default. */
+  /** Receives warnings about failures that the client handles internally. Default: `console.warn`. */
   warn?: (message: string) => void;
 }
 
 export interface ProducerOptions {
-  /** The time that an event waits for others; 5 by default. */
+  /** How long to wait for more events before sending a batch, in milliseconds. Default: 5. */
   lingerMs?: number;
-  /** A batch of this size is sent at once; 256 KiB by default. A larger event is sent alone. */
+  /** The size in bytes at which a batch is sent immediately. A larger event forms its own batch. Default: 256 KiB. */
   batchBytes?: number;
-  /** The limit for the JSON of all events without an answer; 8 MiB by default. */
+  /** The maximum total JSON size of unacknowledged events, in bytes. Default: 8 MiB. */
   bufferBytes?: number;
 }
 
 export interface ReadOptions {
-  /** The start of a reader without a committed offset: `earliest` (the default), `latest`, or an ISO 8601 time. */
+  /** The start position if there is no committed offset: `earliest`, `latest`, or an ISO 8601 time. Default: `earliest`. */
   from?: string;
-  /** The name that operators see in the list of members. */
+  /** The name shown in the group's member list. */
   clientId?: string;
-  /** A dead member keeps its partitions for this time: 1,000 to 3,600,000, and 45,000 by default. */
+  /** Milliseconds without a heartbeat after which the member's partitions are reassigned: 1,000 to 3,600,000. Default: 45,000. */
   sessionTimeoutMs?: number;
-  /** Ends the reading after the current event. */
+  /** Stops reading after the current event. */
   signal?: AbortSignal;
 }
 
 type Problem = { code: string; detail?: string; status?: number; retriable?: boolean; appended?: false | 'unknown' };
-type Published = { events: { partition: number; offset: number; repeated?: boolean; error?: Problem }[] };
+type PublishResponse = { events: { partition: number; offset: number; repeated?: boolean; error?: Problem }[] };
 type Page<T> = { consumer_id: number; cursor: string; events: StoredEvent<T>[]; skipped?: unknown };
 type Job<T> = { lease: string | null; lease_ms: number; events: StoredEvent<T>[] };
 
-/** A refusal by the server, or one of the client's own codes: `no_answer`, `tls_failed`, `bad_answer`, `buffer_full`. */
+/**
+ * An error response from the server, or a client-side error with one of these codes:
+ *
+ * - `no_answer`: the connection failed or the request timed out.
+ * - `tls_failed`: the TLS handshake failed.
+ * - `bad_answer`: the response did not come from the Ottla API, for example an error page of a proxy.
+ * - `buffer_full`: the producer's buffer is full.
+ */
 export class OttlaError extends Error {
   override readonly name = 'OttlaError';
   readonly code: string;
@@ -84,40 +91,51 @@ export class OttlaError extends Error {
   }
 }
 
-/** A worker's handler throws this to make its event a dead letter at once. */
+/** Thrown by a queue handler to dead-letter its event without further retries. */
 export class Rejected extends Error {}
 
 const REQUEST_TIMEOUT_MS = 30_000;
 const POLL_WAIT_MS = 10_000;
 
-/** The client of one deployment. It needs no closing. */
+/** A client for one deployment. It does not need to be closed. */
 export class Ottla {
   readonly options: Readonly<Options>;
   readonly #urls: string[];
 
-  /** `urls` is the server's URL, or those of several nodes with commas between them. */
+  /**
+   * @param urls the server URL, or comma-separated node URLs; after a retriable error, the client switches to the next one
+   * @throws TypeError if a URL or the token is malformed
+   */
   constructor(urls: string, options: Options = {}) {
     this.#urls = urls.split(',').map((url) => url.trim().replace(/\/$/, ''));
     if (!this.#urls.every((url) => /^https?:\/\/[^@]+$/.test(url) && URL.canParse(url))) {
       throw new TypeError('The URL must look like http://HOST:PORT or https://HOST:PORT.');
     }
-    if (/[^!-~]/.test(options.token ?? '')) throw new TypeError('The token may only have visible ASCII characters.');
+    if (/[^!-~]/.test(options.token ?? '')) throw new TypeError('The token must contain only visible ASCII characters.');
     this.options = options;
   }
 
-  /** Publishes one event, and resolves when it is committed. Rejects with an `OttlaError`. Concurrent calls have no order. */
+  /**
+   * Publishes one event, and resolves when it is committed. Concurrent calls are not ordered.
+   *
+   * @throws OttlaError on a non-retriable error, or when `retryMs` has elapsed
+   */
   async publish(topic: string, event: NewEvent): Promise<Receipt> {
     return new Producer(this, topic, { batchBytes: 0 }).send(event);
   }
 
-  /** Returns a producer, which gathers events into batches. */
+  /** Creates a batching producer for a topic. */
   producer(topic: string, options: ProducerOptions = {}): Producer {
     return new Producer(this, topic, options);
   }
 
   /**
-   * Handles events one at a time, at least once, as a member of a group. It commits only events whose handler has finished.
-   * If the handler throws, the member leaves its group and the call rejects. The next member begins with that event.
+   * Consumes a topic as a member of a group, until `options.signal` aborts. Events are handled one at a time, at least once: an offset is
+   * committed only after its handler has completed.
+   *
+   * If the handler throws, the member leaves the group and the call rejects with that error. The group resumes at the failed event.
+   *
+   * @throws OttlaError on a non-retriable error
    */
   async consume<T>(topic: string, options: ReadOptions & { group: string }, handle: (event: StoredEvent<T>) => unknown): Promise<void> {
     const { signal } = options;
@@ -131,35 +149,45 @@ export class Ottla {
           handled.set(event.partition, event.offset + 1);
         }
         handled.clear();
-        // A cursor covers all pages before it, so the next commit makes up for one that fails.
+        // Cursors are cumulative, so the next commit also covers a failed one.
         if (cursor !== committed && (await this.#commit({ consumer_id, cursor }))) committed = cursor;
       } finally {
         const offsets = [...handled].map(([partition, offset]) => ({ topic, partition, offset }));
-        if (offsets.length > 0) await this.#attempt('POST', '/offset', { consumer_id, offsets });
+        if (offsets.length > 0) await this.#tryRequest('POST', '/offset', { consumer_id, offsets });
       }
     }
   }
 
-  /** Works off a queue, one event at a time, and renews its lease. A handler that returns accepts it, and one that throws releases it. */
+  /**
+   * Processes the events of a queue one at a time, until `signal` aborts. The lease is renewed while the handler runs.
+   *
+   * The event is accepted if the handler returns, dead-lettered if it throws `Rejected`, and released for redelivery on any other error.
+   *
+   * @throws OttlaError on a non-retriable error, such as `queue_not_found`
+   */
   async work<T>(queue: string, handle: (event: StoredEvent<T>) => unknown, signal?: AbortSignal): Promise<void> {
     const [path, id, cluster] = [`/queue/${encodeURIComponent(queue)}`, crypto.randomUUID(), this.options.cluster];
-    let verdict: object | undefined;
+    let acknowledgement: object | undefined;
     for (let failures = 0; !signal?.aborted; ) {
-      const job = await this.request<Job<T>>('POST', `${path}/take`, { cluster, id, wait_ms: POLL_WAIT_MS, ...verdict }, signal)
+      const job = await this.request<Job<T>>('POST', `${path}/take`, { cluster, id, wait_ms: POLL_WAIT_MS, ...acknowledgement }, signal)
         .catch((error) => (signal?.aborted ? undefined : error.retriable ? backOff(this, error, failures++) : Promise.reject(error)));
-      if (job) [verdict, failures] = [undefined, 0];
+      if (job) [acknowledgement, failures] = [undefined, 0];
       if (!job?.lease) continue;
       job.events.forEach(extractId);
-      const renewals = setInterval(() => this.#attempt('POST', `${path}/ack`, { cluster, renew: job.lease }), job.lease_ms / 3);
-      verdict = await Promise.resolve(job.events[0]).then(handle).then(
+      const renewals = setInterval(() => this.#tryRequest('POST', `${path}/ack`, { cluster, renew: job.lease }), job.lease_ms / 3);
+      acknowledgement = await Promise.resolve(job.events[0]).then(handle).then(
         () => ({ accept: job.lease }),
         (error) => ({ [error instanceof Rejected ? 'reject' : 'release']: job.lease, reason: [...String(error)].slice(0, 200).join('') }),
       ).finally(() => clearInterval(renewals));
     }
-    if (verdict) await this.#attempt('POST', `${path}/ack`, { cluster, ...verdict });
+    if (acknowledgement) await this.#tryRequest('POST', `${path}/ack`, { cluster, ...acknowledgement });
   }
 
-  /** Yields the events of all partitions as they arrive, without a group. It continues at its place after a failure. */
+  /**
+   * Yields the events of all partitions as they arrive, without a shared group. Resumes from its position after a retriable error.
+   *
+   * @throws OttlaError on a non-retriable error
+   */
   async *stream<T>(topic: string, options: ReadOptions = {}): AsyncGenerator<StoredEvent<T>, void> {
     for await (const page of this.#pages<T>(topic, options, { auto_commit: true })) {
       for (const event of page.events) {
@@ -169,26 +197,30 @@ export class Ottla {
     }
   }
 
-  /** Sends any request of the HTTP API once, and waits up to 30 s for its JSON. A string body is sent as it is. */
+  /**
+   * Sends an API request without retries, and returns the parsed response. A string body is sent verbatim.
+   *
+   * @throws OttlaError on an error response, a network failure, or a timeout after 30 s
+   */
   async request<T = unknown>(method: string, path: string, body?: object | string, signal?: AbortSignal): Promise<T> {
     const [url] = this.#urls;
     const { token } = this.options;
     const headers = { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }) };
     const json = typeof body === 'object' ? JSON.stringify(body) : body;
-    const limit = timeLimit(REQUEST_TIMEOUT_MS, signal);
+    const timeout = timeoutSignal(REQUEST_TIMEOUT_MS, signal);
     try {
-      const response = await fetch(url + path, { method, headers, body: json, redirect: 'manual', signal: limit.signal });
-      return parseAnswer(response, await response.text()) as T;
+      const response = await fetch(url + path, { method, headers, body: json, redirect: 'manual', signal: timeout.signal });
+      return parseResponse(response, await response.text()) as T;
     } catch (thrown) {
       const error = thrown instanceof OttlaError ? thrown : networkError(url, thrown as Error);
       if (error.retriable && this.#urls[0] === url) this.#urls.push(this.#urls.shift()!);
       throw error;
     } finally {
-      limit.end();
+      timeout.end();
     }
   }
 
-  /** Joins, polls and leaves. Each poll names the last cursor, so the server repeats an answer that was lost. */
+  /** Joins the group, polls, and leaves on exit. Each poll sends the last cursor, so the events of a lost response are fetched again. */
   async *#pages<T>(topic: string, options: ReadOptions, membership: object): AsyncGenerator<Page<T>> {
     const { from, clientId: client_id, sessionTimeoutMs: session_timeout_ms = 45_000, signal } = options;
     const subscription = { topics: [topic], cluster: this.options.cluster, from, client_id, session_timeout_ms, ...membership };
@@ -197,7 +229,7 @@ export class Ottla {
     const leave = async () => {
       const leaving = id;
       id = undefined;
-      if (leaving) await this.#attempt('DELETE', `/consumer/${leaving}`);
+      if (leaving) await this.#tryRequest('DELETE', `/consumer/${leaving}`);
     };
     // If heartbeats fail, the next commit or poll reports the reason.
     const heartbeats = setInterval(() => id && this.request('POST', `/consumer/${id}/heartbeat`).catch(() => {}), session_timeout_ms / 3);
@@ -215,7 +247,7 @@ export class Ottla {
         } catch (error) {
           if (signal?.aborted) return;
           if (!(error instanceof OttlaError && (error.retriable || error.code === 'poll_superseded'))) throw error;
-          // Without a cursor, this consumer would continue after the lost answer. A new one begins at the committed offsets.
+          // Without a cursor, this consumer would skip the events of the lost response. A new one starts at the committed offsets.
           if (!cursor) await leave();
           await backOff(this, error, failures++);
         }
@@ -226,22 +258,22 @@ export class Ottla {
     }
   }
 
-  /** Returns false after a temporary failure, or if another member has taken over a partition. */
+  /** Commits offsets. Returns false after a retriable error, or if a partition was reassigned. Throws on other errors. */
   async #commit(body: object): Promise<boolean> {
-    const error = await this.#attempt('POST', '/offset', body);
+    const error = await this.#tryRequest('POST', '/offset', body);
     if (error && !error.retriable && error.code !== 'not_assigned') throw error;
     return !error;
   }
 
-  /** Sends a request whose failure loses no event, and returns that failure. */
-  async #attempt(method: string, path: string, body?: object): Promise<OttlaError | undefined> {
+  /** Sends a best-effort request whose failure cannot lose events. Logs and returns the error instead of throwing it. */
+  async #tryRequest(method: string, path: string, body?: object): Promise<OttlaError | undefined> {
     const error = await this.request(method, path, body).then(() => undefined, (thrown: OttlaError) => thrown);
     if (error) warn(this, `${method} ${path} failed: ${error.message}`);
     return error;
   }
 }
 
-interface Pending {
+interface PendingEvent {
   json: string;
   sizeBytes: number;
   queuedAtMs: number;
@@ -250,12 +282,12 @@ interface Pending {
   reject(error: unknown): void;
 }
 
-/** Publishes events in batches. One request is in flight at a time, so each partition gets its events in the order of `send`. */
+/** Publishes events in batches. Only one request is in flight at a time, which preserves the `send` order within each partition. */
 export class Producer {
   readonly #client: Ottla;
   readonly #path: string;
   readonly #limits: Required<ProducerOptions>;
-  #batch: Pending[] = [];
+  #batch: PendingEvent[] = [];
   #batchBytes = 0;
   #bufferedBytes = 0;
   #endLinger = () => {};
@@ -270,7 +302,7 @@ export class Producer {
 
   /**
    * Queues an event. The promise resolves when the event is committed, or rejects with an `OttlaError`.
-   * A full buffer throws `buffer_full` at once, so that no later event overtakes this one. Await `flush`, and send it again.
+   * If the buffer is full, throws `buffer_full` synchronously, so that later events cannot be sent first. Await `flush`, then retry.
    */
   send(event: NewEvent): Promise<Receipt> {
     const json = JSON.stringify({ ...event, id: event.id ?? crypto.randomUUID() });
@@ -287,16 +319,16 @@ export class Producer {
     });
   }
 
-  /** Sends the queued events now, and resolves when each has its result. Failures go to the promises of `send`. */
+  /** Sends the buffered events immediately, and resolves when all have completed. Errors are reported through the promises of `send`. */
   flush(): Promise<void> {
     this.#endLinger();
     return this.#lastDelivery;
   }
 
-  /** A batch takes events until it is full, or until its linger and the delivery before it have ended. */
+  /** Starts a batch. It accepts events until it is full, or until its linger time has elapsed and the previous batch has completed. */
   #beginBatch(): void {
-    const batch: Pending[] = [];
-    const linger = timeLimit(this.#limits.lingerMs);
+    const batch: PendingEvent[] = [];
+    const linger = timeoutSignal(this.#limits.lingerMs);
     const lingered = new Promise((resolve) => (linger.signal.onabort = resolve));
     this.#lastDelivery = Promise.all([this.flush(), lingered]).then(async () => {
       if (this.#batch === batch) this.#batch = [];
@@ -308,7 +340,7 @@ export class Producer {
     this.#endLinger = linger.end;
   }
 
-  async #deliver(batch: Pending[]): Promise<void> {
+  async #deliver(batch: PendingEvent[]): Promise<void> {
     const deadlineMs = batch.at(-1)!.queuedAtMs + (this.#client.options.retryMs ?? 120_000);
     for (let failures = 0; ; failures++) {
       const failed = await this.#post(batch);
@@ -319,7 +351,7 @@ export class Producer {
       if (error.retriable && performance.now() < deadlineMs) {
         await backOff(this.#client, error, failures);
       } else if (!error.retriable && batch.length > 1 && [207, 400, 413, 422].includes(error.status ?? 0)) {
-        // The server refuses good events together with a bad one. Halving the batch finds the bad one, and keeps the order.
+        // One invalid event also fails the valid events of its batch. Bisecting isolates it while preserving order.
         await this.#deliver(batch.slice(0, batch.length >> 1));
         return this.#deliver(batch.slice(batch.length >> 1));
       } else {
@@ -328,13 +360,13 @@ export class Producer {
     }
   }
 
-  /** Sends a batch once. Resolves the committed events, and returns the others in their order. */
-  async #post(batch: Pending[]): Promise<Map<Pending, OttlaError>> {
-    const failed = new Map<Pending, OttlaError>();
+  /** Makes one attempt to send a batch. Resolves the committed events, and returns the failed ones in order. */
+  async #post(batch: PendingEvent[]): Promise<Map<PendingEvent, OttlaError>> {
+    const failed = new Map<PendingEvent, OttlaError>();
     try {
-      const answer = await this.#client.request<Published>('POST', this.#path, `{"events":[${batch.map((event) => event.json)}]}`);
+      const response = await this.#client.request<PublishResponse>('POST', this.#path, `{"events":[${batch.map((event) => event.json)}]}`);
       batch.forEach((event, index) => {
-        const { error, partition, offset, repeated = false } = answer.events[index];
+        const { error, partition, offset, repeated = false } = response.events[index];
         if (error) failed.set(event, new OttlaError({ ...error, status: 207 }));
         else event.resolve({ partition, offset, repeated });
       });
@@ -354,12 +386,12 @@ function extractId(event: NewEvent): void {
   event.header_list &&= event.header_list.filter((header) => header.name !== 'ottla-id');
 }
 
-function parseAnswer({ ok, status, headers }: Response, text: string): unknown {
+function parseResponse({ ok, status, headers }: Response, text: string): unknown {
   const type = headers.get('Content-Type') ?? '';
   if (status === 204) return undefined;
   if (ok && type.startsWith('application/json')) return JSON.parse(text);
   if (type.startsWith('application/problem+json')) throw new OttlaError(JSON.parse(text));
-  const detail = `The answer is not Ottla's JSON: ${status} ${text.slice(0, 200)}`;
+  const detail = `Unexpected non-JSON response: ${status} ${text.slice(0, 200)}`;
   throw new OttlaError({ code: 'bad_answer', detail, status, retriable: [429, 502, 503, 504].includes(status) });
 }
 
@@ -368,11 +400,11 @@ function networkError(url: string, error: Error): OttlaError {
   if (/CERT|UNABLE_TO_VERIFY|WRONG_VERSION_NUMBER/.test(code)) {
     return new OttlaError({ code: 'tls_failed', detail: `TLS with ${url} failed: ${message}`, appended: false });
   }
-  return new OttlaError({ code: 'no_answer', detail: `${url} did not answer: ${message || code}`, retriable: true });
+  return new OttlaError({ code: 'no_answer', detail: `No response from ${url}: ${message || code}`, retriable: true });
 }
 
-/** Returns a signal that aborts after a time, with its parent, or by `end`. */
-function timeLimit(ms: number, parent?: AbortSignal): { signal: AbortSignal; end(): void } {
+/** Returns a signal that aborts after `ms` milliseconds, when `parent` aborts, or when `end` is called. */
+function timeoutSignal(ms: number, parent?: AbortSignal): { signal: AbortSignal; end(): void } {
   const controller = new AbortController();
   const timer = setTimeout(end, parent?.aborted ? 0 : ms);
   parent?.addEventListener('abort', end);
@@ -384,7 +416,7 @@ function timeLimit(ms: number, parent?: AbortSignal): { signal: AbortSignal; end
   return { signal: controller.signal, end };
 }
 
-/** Waits longer after each failure, up to 2 s. The jitter keeps clients from returning all at once. */
+/** Waits with exponential backoff, up to 2 s. Jitter prevents clients from retrying simultaneously. */
 function backOff(client: Ottla, error: OttlaError, failures: number): Promise<void> {
   if (failures % 30 === 0) warn(client, `Retrying: ${error.message}`);
   return new Promise((resolve) => setTimeout(resolve, Math.min(50 * 2 ** failures, 1000) * (1 + Math.random())));

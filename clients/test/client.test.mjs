@@ -1,4 +1,4 @@
-// Tests the packed Node client against a real server. .ci/libraries runs this file beside the shop's harness.
+// Tests the packaged Node client against a real server. .ci/libraries copies the shop's harness next to this file and runs it.
 import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
 import { test } from 'node:test';
@@ -14,14 +14,14 @@ test('the Node client', async (suite) => {
   const stored = async (topic) => (await server.events(topic)).map((event) => event.value);
   const fill = (topic, values) => server.ask('/events', { topic, events: values.map((value) => ({ key: 'k', value })) });
   let topics = 0;
-  const it = (claim, body) =>
-    suite.test(claim, { timeout: 180_000 }, async (t) => {
+  const it = (name, body) =>
+    suite.test(name, { timeout: 180_000 }, async (t) => {
       const { name: topic } = await server.ask('/topic', { name: `t${topics++}`, partitions: 2, max_record_bytes: 1000 });
       const proxy = await startProxy(t, server.url);
       await body({ t, topic, proxy, ottla: new Ottla(proxy.url, { warn }) });
     });
 
-  /** Consumes in the topic's own group up to the value `last`. */
+  /** Consumes up to the value `last`, in a group named after the topic. */
   async function consumeUpTo(last, ottla, topic, handle, options) {
     const stop = new AbortController();
     const values = [];
@@ -40,7 +40,7 @@ test('the Node client', async (suite) => {
     assert.fail('The stream ended.');
   });
 
-  await it('works off a queue through a lost answer, and renews its lease', async ({ ottla, topic, proxy }) => {
+  await it('processes a queue despite a lost response, and renews its lease', async ({ ottla, topic, proxy }) => {
     await server.ask('/queue', { name: topic, topics: [topic], lease_ms: 3000, ordered: true });
     await fill(topic, ['bad', 'flaky', 'slow']);
     proxy.loseAnswer(/"reject"/);
@@ -59,13 +59,13 @@ test('the Node client', async (suite) => {
     await assert.rejects(ottla.work('none', () => {}), { code: 'queue_not_found' });
   });
 
-  await it('appends once if an answer is lost', async ({ ottla, topic, proxy }) => {
+  await it('appends once if a response is lost', async ({ ottla, topic, proxy }) => {
     proxy.loseAnswer(/^POST/);
     assert.equal((await ottla.publish(topic, { value: 1 })).repeated, true);
     assert.deepEqual(await stored(topic), [1]);
   });
 
-  await it('keeps the order through lost answers and a killed server', async ({ ottla, topic, proxy }) => {
+  await it('preserves order despite lost responses and a killed server', async ({ ottla, topic, proxy }) => {
     const faults = [proxy.loseAnswer(/"value":100,/), proxy.loseAnswer(/"value":900,/, server.kill).then(server.start)];
     const consumed = consumeUpTo(1999, ottla, topic);
     const producer = ottla.producer(topic, { batchBytes: 4000 });
@@ -78,7 +78,7 @@ test('the Node client', async (suite) => {
     for (const values of [offsets, await stored(topic), await consumed, streamed]) assert.deepEqual(values, range(2000));
   });
 
-  await it('sends a batch after its linger, when it is full, or at a flush', async ({ ottla, topic, proxy }) => {
+  await it('sends a batch after the linger time, when it is full, or at a flush', async ({ ottla, topic, proxy }) => {
     const lingering = ottla.producer(topic, { lingerMs: 200 });
     await Promise.all([lingering.send({ value: 1 }), sleep(10).then(() => lingering.send({ value: 2 }))]);
     const producer = ottla.producer(topic, { lingerMs: 3_600_000, batchBytes: 170 });
@@ -87,7 +87,7 @@ test('the Node client', async (suite) => {
     assert.deepEqual(proxy.requests.map((request) => request.match(/"value"/g).length), [2, 3, 1]);
   });
 
-  await it('refuses an event while the buffer is full', async ({ ottla, topic }) => {
+  await it('rejects an event while the buffer is full', async ({ ottla, topic }) => {
     const producer = ottla.producer(topic, { bufferBytes: 100 });
     producer.send({ key: 'k', value: 1 });
     assert.throws(() => producer.send({ key: 'k', value: 2 }), { code: 'buffer_full', appended: false });
@@ -107,7 +107,7 @@ test('the Node client', async (suite) => {
     });
   }
 
-  await it('says whether a failed event may be stored', async ({ ottla, topic, proxy }) => {
+  await it('reports whether a failed event may be stored', async ({ ottla, topic, proxy }) => {
     await assert.rejects(ottla.publish('absent', { value: 1 }), { code: 'topic_not_found', status: 404, appended: false });
     proxy.loseAnswer(/^POST/);
     await assert.rejects(new Ottla(proxy.url, { retryMs: 0 }).publish(topic, { value: 1 }), { code: 'no_answer', appended: 'unknown' });
@@ -115,13 +115,13 @@ test('the Node client', async (suite) => {
     await assert.rejects(ottla.publish(topic, { value: 1 }), { code: 'topic_not_found', appended: 'unknown' });
   });
 
-  await it('takes the next node after a closed port or a 502', async ({ t, topic }) => {
+  await it('fails over to the next node after a closed port or a 502', async ({ t, topic }) => {
     const gateway = await serve(t, (_, response) => response.writeHead(502).end('<html>'));
     await new Ottla(`http://127.0.0.1:${await freePort()},${gateway},${server.url}`, { warn }).publish(topic, { value: 1 });
     assert.deepEqual(await stored(topic), [1]);
   });
 
-  await it('skips nothing if the first poll, a later poll and a commit lose their answers', async ({ ottla, topic, proxy }) => {
+  await it('skips nothing if the first poll, a later poll and a commit lose their responses', async ({ ottla, topic, proxy }) => {
     await fill(topic, range(1200));
     const faults = [/^GET/, /^GET.*cursor/, /^POST \/offset/].map((pattern) => proxy.loseAnswer(pattern));
     assert.deepEqual(await consumeUpTo(1199, ottla, topic), range(1200));
@@ -158,14 +158,14 @@ test('the Node client', async (suite) => {
   });
 });
 
-test('a secured server needs its certificate and a token', async (t) => {
+test('a secured server requires a trusted certificate and a token', async (t) => {
   execSync('ottla certs --host 127.0.0.1', { stdio: 'pipe' });
   const token = String(execSync('ottla token create node --role admin --tokens node.json', { stdio: 'pipe' })).trim();
   const tls = ['--tls-cert', 'ottla-certs/server.pem', '--tls-key', 'ottla-certs/server-key.pem'];
   const url = (await startOttla(t, ['--tokens', 'node.json', ...tls])).url.replace('http', 'https');
   await assert.rejects(new Ottla(url, { token }).publish('t', { value: 1 }), { code: 'tls_failed', retriable: false });
 
-  // Node reads its trusted certificates only at its start.
+  // Node loads its CA certificates only at startup.
   const script = `
     import { Ottla } from 'ottla';
     await new Ottla('${url}', { token: 'wrong' }).publish('t', { value: 1 }).catch((error) => console.log(error.code));
@@ -178,7 +178,7 @@ test('a secured server needs its certificate and a token', async (t) => {
   assert.equal(program.output, 'unauthenticated\nsecret\n');
 });
 
-test('a wrong URL or token is refused at once', () => {
+test('a malformed URL or token is rejected by the constructor', () => {
   assert.throws(() => new Ottla('localhost:8080'), /must look like/);
   assert.throws(() => new Ottla('http://localhost', { token: 'secret\n' }), /visible ASCII/);
 });

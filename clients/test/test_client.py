@@ -1,4 +1,4 @@
-"""Tests the packed Python client against a real server with TLS and tokens. .ci/libraries runs this file."""
+"""Tests the packaged Python client against a real server with TLS and tokens. .ci/libraries runs this file."""
 
 import json
 import logging
@@ -23,7 +23,7 @@ from ottla import Ottla, OttlaError, Receipt, Rejected
 
 
 def free_port():
-    """Returns a port below the ephemeral ones, so that no outgoing connection takes it while its server is down."""
+    """Returns a port below the ephemeral range, so that no outgoing connection can take it while the server is down."""
     while True:
         with suppress(OSError), socket.create_server(("127.0.0.1", random.randrange(24000, 25000))) as probe:
             return probe.getsockname()[1]
@@ -46,7 +46,7 @@ class Server:
         self.process = subprocess.Popen(command.split(), cwd=self.directory, stdout=subprocess.DEVNULL)
         while self.process.poll() is None:
             with suppress(OSError):
-                return self.ask("/health/ready")
+                return self.request("/health/ready")
             time.sleep(0.1)
         raise AssertionError("The server did not start.")
 
@@ -57,32 +57,32 @@ class Server:
     def open(self, method, path, body):
         return urlopen(Request(self.url + path, body or None, {"Authorization": f"Bearer {self.token}"}, method=method), context=self.tls)
 
-    def ask(self, path, **body):
-        with self.open("POST" if body else "GET", path, body and json.dumps(body).encode()) as answer:
-            return json.load(answer)
+    def request(self, path, **body):
+        with self.open("POST" if body else "GET", path, body and json.dumps(body).encode()) as response:
+            return json.load(response)
 
 
 class Proxy(BaseHTTPRequestHandler):
-    """Loses one successful answer for each pattern in `traps`, after it has called that pattern's function."""
+    """Drops one successful response for each pattern in `drop_rules`, after calling that pattern's callback."""
 
     def forward(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         request = f"{self.command} {self.path} {body.decode()}"
         self.server.requests.append(request)
         try:
-            answer = server.open(self.command, self.path, body)
-        except HTTPError as refusal:
-            answer = refusal
+            response = server.open(self.command, self.path, body)
+        except HTTPError as error:
+            response = error
         except (OSError, HTTPException):
             return self.send_error(502)
-        with answer:
-            for pattern in list(self.server.traps):
-                if answer.status < 300 and re.search(pattern, request):
-                    return self.server.traps.pop(pattern)()
-            self.send_response(answer.status)
-            self.send_header("Content-Type", answer.headers.get_content_type())
+        with response:
+            for pattern in list(self.server.drop_rules):
+                if response.status < 300 and re.search(pattern, request):
+                    return self.server.drop_rules.pop(pattern)()
+            self.send_response(response.status)
+            self.send_header("Content-Type", response.headers.get_content_type())
             self.end_headers()
-            self.wfile.write(answer.read())
+            self.wfile.write(response.read())
 
     do_GET = do_POST = do_DELETE = forward
 
@@ -100,9 +100,9 @@ def setUpModule():
 
 class ClientTest(unittest.TestCase):
     def setUp(self):
-        self.topic = server.ask("/topic", name=self._testMethodName, partitions=2, max_record_bytes=1000)["name"]
+        self.topic = server.request("/topic", name=self._testMethodName, partitions=2, max_record_bytes=1000)["name"]
         self.proxy = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), Proxy))
-        self.proxy.traps, self.proxy.requests = {}, []
+        self.proxy.drop_rules, self.proxy.requests = {}, []
         threading.Thread(target=self.proxy.serve_forever, args=[0.05]).start()
         self.addCleanup(self.proxy.shutdown)
         self.url = f"http://127.0.0.1:{self.proxy.server_port}"
@@ -112,20 +112,20 @@ class ClientTest(unittest.TestCase):
         self.threads = self.enterContext(ThreadPoolExecutor())
 
     def tearDown(self):
-        self.assertEqual(self.proxy.traps, {}, "These faults never happened.")
+        self.assertEqual(self.proxy.drop_rules, {}, "These faults were never injected.")
 
-    def lose_answer(self, pattern, meanwhile=lambda: None):
-        self.proxy.traps[pattern] = meanwhile
+    def drop_response(self, pattern, before_drop=lambda: None):
+        self.proxy.drop_rules[pattern] = before_drop
 
     def fill(self, count):
-        server.ask("/events", topic=self.topic, events=[{"key": "k", "value": n} for n in range(count)])
+        server.request("/events", topic=self.topic, events=[{"key": "k", "value": n} for n in range(count)])
 
     def stored(self):
-        pages = [server.ask(f"/events?topic={self.topic}&partition={partition}&max_events=100000") for partition in (0, 1)]
+        pages = [server.request(f"/events?topic={self.topic}&partition={partition}&max_events=100000") for partition in (0, 1)]
         return [event["value"] for page in pages for event in page["events"]]
 
     def committed(self):
-        return sum(partition["committed"] or 0 for partition in server.ask(f"/offset?group={self.topic}")["partitions"])
+        return sum(partition["committed"] or 0 for partition in server.request(f"/offset?group={self.topic}")["partitions"])
 
     def consume_up_to(self, last, work=lambda value: None, ottla=None, **options):
         values, stop = [], threading.Event()
@@ -145,11 +145,11 @@ class ClientTest(unittest.TestCase):
             yield
         self.assertEqual({name: getattr(caught.exception, name) for name in expected}, expected)
 
-    def test_a_worker_finishes_each_event_through_a_lost_answer_and_renews_its_lease(self):
-        server.ask("/queue", name="q", topics=[self.topic], lease_ms=3000, ordered=True)
+    def test_worker_acknowledges_each_event_despite_a_lost_response_and_renews_its_lease(self):
+        server.request("/queue", name="q", topics=[self.topic], lease_ms=3000, ordered=True)
         self.fill(3)
         self.ottla.publish(self.topic, 3, key="k", delay=3600)
-        self.lose_answer('"reject"')
+        self.drop_response('"reject"')
         stop, seen = threading.Event(), []
 
         def handle(event):
@@ -157,13 +157,13 @@ class ClientTest(unittest.TestCase):
             if len(seen) <= 2:
                 raise Rejected("never") if event.value == 0 else ValueError("later")
             if event.value == 2:
-                seen.extend(server.ask("/queue/q/take", wait_ms=4000)["events"])
+                seen.extend(server.request("/queue/q/take", wait_ms=4000)["events"])
                 stop.set()
 
         self.ottla.work("q", handle, stop=stop)
 
         self.assertEqual(seen, [0, 1, 1, 2])
-        self.assertEqual([server.ask("/queue/q")[count] for count in ("accepted", "dead", "waiting")], [2, 1, 1])
+        self.assertEqual([server.request("/queue/q")[count] for count in ("accepted", "dead", "waiting")], [2, 1, 1])
         self.assertRaises(OttlaError, self.ottla.work, "none", handle)
 
     def test_reads_events_as_they_were_published(self):
@@ -173,14 +173,14 @@ class ClientTest(unittest.TestCase):
             self.assertEqual(receipt, Receipt(1, offset, False))
         self.assertEqual([(e.id, e.key, e.value, e.headers) for e in islice(self.direct.stream(self.topic), 3)], events)
 
-    def test_appends_once_if_an_answer_is_lost(self):
-        self.lose_answer("^POST")
+    def test_appends_once_if_a_response_is_lost(self):
+        self.drop_response("^POST")
         self.assertTrue(self.ottla.publish(self.topic, 1).repeated)
         self.assertEqual(self.stored(), [1])
 
-    def test_keeps_the_order_through_lost_answers_and_a_killed_server(self):
-        self.lose_answer('"value":100,')
-        self.lose_answer('"value":900,', lambda: (server.kill(), self.threads.submit(server.start)))
+    def test_preserves_order_despite_lost_responses_and_a_killed_server(self):
+        self.drop_response('"value":100,')
+        self.drop_response('"value":900,', lambda: (server.kill(), self.threads.submit(server.start)))
         consumed = self.threads.submit(self.consume_up_to, 1999, ottla=self.direct)
         streamed = self.threads.submit(lambda: [event.value for event in islice(self.direct.stream(self.topic), 2000)])
         with self.ottla.producer(self.topic, batch_bytes=4000, buffer_bytes=20000) as producer:
@@ -215,24 +215,24 @@ class ClientTest(unittest.TestCase):
             self.assertEqual([n for n in range(6) if futures[n].exception()], [2])
         self.assertEqual(self.stored(), ["first", 0, 4, 0, 4, 1, 3, 5, 1, 3, 5])
 
-    def test_says_whether_a_failed_event_may_be_stored(self):
+    def test_reports_whether_a_failed_event_may_be_stored(self):
         with self.assert_fails(code="topic_not_found", status=404, appended=False):
             self.ottla.publish("absent", 1)
-        self.lose_answer("^POST")
+        self.drop_response("^POST")
         with self.assert_fails(code="no_answer", appended="unknown"):
             Ottla(self.url, retry_for=0).publish(self.topic, 1)
-        self.lose_answer("^POST", lambda: self.direct.request("DELETE", f"/topic/{self.topic}"))
+        self.drop_response("^POST", lambda: self.direct.request("DELETE", f"/topic/{self.topic}"))
         with self.assert_fails(code="topic_not_found", appended="unknown"):
             self.ottla.publish(self.topic, 1)
 
-    def test_takes_the_next_node(self):
+    def test_fails_over_to_the_next_node(self):
         Ottla(f"http://127.0.0.1:{free_port()},{self.url}").publish(self.topic, 1)
         self.assertEqual(self.stored(), [1])
 
-    def test_skips_nothing_if_polls_and_a_commit_lose_their_answers(self):
+    def test_skips_nothing_if_poll_and_commit_responses_are_lost(self):
         self.fill(1200)
         for pattern in "^GET", "^GET.*cursor", "^POST /offset":
-            self.lose_answer(pattern)
+            self.drop_response(pattern)
         self.assertEqual(self.consume_up_to(1199), list(range(1200)))
         self.assertEqual(self.committed(), 1200)
 
@@ -260,13 +260,13 @@ class ClientTest(unittest.TestCase):
                 count += 1
         self.assertEqual(sorted(event.value for event in seen["a"] + seen["b"]), list(range(count)))
 
-    def test_needs_the_certificate_and_a_token(self):
+    def test_requires_a_trusted_certificate_and_a_token(self):
         with self.assert_fails(code="tls_failed", retriable=False):
             Ottla(server.url, token=server.token).publish(self.topic, 1)
         with self.assert_fails(code="unauthenticated"):
             next(Ottla(server.url, token="wrong", tls=server.tls).stream(self.topic))
 
-    def test_refuses_bad_input_at_once(self):
+    def test_rejects_invalid_input_immediately(self):
         self.assertRaises(ValueError, Ottla, "localhost:8080")
         self.assertRaises(ValueError, Ottla, self.url, token="secret\n")
         self.assertRaises(ValueError, self.ottla.producer(self.topic).send, float("nan"))

@@ -5,7 +5,7 @@ import io.ottla.client.producer.ProducerConfig;
 import io.ottla.client.producer.ProducerRecord;
 import java.time.Duration;
 
-/** Publishes one invoice for each order. Several of these processes share the work. */
+/** Publishes one invoice for each order. Multiple instances share the partitions. */
 class Billing {
   public static void main(String[] args) {
     String url = System.getenv("OTTLA_URL");
@@ -21,7 +21,7 @@ class Billing {
       orders.subscribe("orders");
       while (true) {
         for (var order : orders.poll(Duration.ofSeconds(1))) {
-          // An order may arrive again after a crash. The id prevents a second invoice.
+          // An order may be redelivered after a crash. The id prevents a second invoice.
           var invoice = ProducerRecord.ofJson("invoices", order.keyText(), order.valueText());
           invoices.send(invoice.withId("invoice-" + order.keyText())).join();
         }

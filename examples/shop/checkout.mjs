@@ -1,4 +1,4 @@
-// Publishes the orders in a directory, which stands for the shop's database: node checkout.mjs DIRECTORY
+// Publishes the orders in a directory, which stands in for the shop's database: node checkout.mjs DIRECTORY
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { Ottla } from 'ottla';
 
@@ -8,6 +8,6 @@ process.chdir(process.argv[2]);
 for (const file of (await readdir('.')).sort()) {
   const value = JSON.parse(await readFile(file, 'utf8'));
   await ottla.publish('orders', { id: value.order, key: value.order, value });
-  // After a crash at this line, the next run sends the order again. The server knows its id, and appends nothing.
+  // After a crash here, the next run publishes the order again, and the server deduplicates it by id.
   await rm(file);
 }

@@ -1,4 +1,4 @@
-"""Publishes one shipment for each order. Several of these processes share the work."""
+"""Publishes one shipment for each order. Multiple instances share the partitions."""
 
 import os
 
@@ -8,7 +8,7 @@ ottla = Ottla(os.environ["OTTLA_URL"])
 
 
 def ship(event: Event) -> None:
-    # An order may arrive again after a crash. Its shipment then has the same id and value, so it is stored once.
+    # An order may be redelivered after a crash. Its shipment then has the same id and value, so it is stored once.
     order = event.value["order"]
     ottla.publish("shipments", {"order": order, "item": event.value["item"]}, id=f"shipment-{order}", key=order)
 

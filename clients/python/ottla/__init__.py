@@ -1,4 +1,4 @@
-"""A client of Ottla's HTTP API, without dependencies. All durations are seconds. docs/clients.md is its guide."""
+"""A dependency-free client for the Ottla HTTP API. All durations are in seconds. See docs/clients.md."""
 
 import json
 import logging
@@ -23,13 +23,13 @@ __all__ = ["Event", "Ottla", "OttlaError", "Producer", "Receipt", "Rejected"]
 
 _LOG = logging.getLogger("ottla")
 _REQUEST_TIMEOUT = 30
-_POLL_WAIT_MS = 1000  # A reader notices `stop` between two polls.
+_POLL_WAIT_MS = 1000  # Kept short because `stop` is only checked between polls.
 _Headers = Mapping[str, str | bytes | None]
 
 
 @dataclass(frozen=True)
 class Event:
-    """An event that was read. `value` is parsed JSON, or else bytes. Of headers with the same name, the last one is kept."""
+    """An event read from a topic. `value` is parsed JSON, or bytes if it is not JSON. For duplicate header names, the last one wins."""
 
     topic: str
     partition: int
@@ -43,7 +43,7 @@ class Event:
 
 @dataclass(frozen=True)
 class Receipt:
-    """The place of a published event. `repeated` is true if an earlier request had appended it."""
+    """The position of a published event. `repeated` is true if it was a duplicate of an event that an earlier request appended."""
 
     partition: int
     offset: int
@@ -51,7 +51,12 @@ class Receipt:
 
 
 class OttlaError(Exception):
-    """A refusal by the server, or one of the client's own codes: `no_answer`, `tls_failed`, `bad_answer`."""
+    """An error response from the server, or a client-side error with one of these codes:
+
+    - `no_answer`: the connection failed or the request timed out.
+    - `tls_failed`: the TLS handshake failed.
+    - `bad_answer`: the response did not come from the Ottla API, for example an error page of a proxy.
+    """
 
     def __init__(self, code: str, detail: str = "", **problem: Any) -> None:
         super().__init__(detail or code)
@@ -63,11 +68,11 @@ class OttlaError(Exception):
 
 
 class Rejected(Exception):
-    """A worker's handler raises this to make its event a dead letter at once."""
+    """Raised by a queue handler to dead-letter its event without further retries."""
 
 
-class _Pending:
-    """An event on its way to the server."""
+class _PendingEvent:
+    """A serialized event that is buffered or in flight."""
 
     def __init__(self, value: object, id: str | None, key: str | bytes | None, headers: _Headers | None, **more: int | None) -> None:
         event = _encode("key", key) | _encode("value", value) | {name: number for name, number in more.items() if number is not None}
@@ -82,10 +87,17 @@ class _Pending:
 
 
 class Ottla:
-    """The client of one deployment. Thread-safe.
+    """A client for one deployment. Thread-safe. Retried failures are logged to the logger `ottla`.
 
-    `urls` is the server's URL, or those of several nodes with commas between them. `tls` replaces the system's trusted certificates.
-    No retry of a publish begins after `retry_for`. Readers retry without a limit. The logger `ottla` gets the retried failures.
+    Args:
+        urls: The server URL, or comma-separated node URLs. After a retriable error, the client switches to the next one.
+        token: The access token, if the server requires one.
+        tls: The TLS context. By default, the system's CA certificates are trusted.
+        cluster: Needed only if several clusters have a topic of the same name.
+        retry_for: How long a publish is retried, in seconds. Reads are retried indefinitely.
+
+    Raises:
+        ValueError: If a URL or the token is malformed.
     """
 
     def __init__(self, urls: str, *, token: str | None = None, tls: ssl.SSLContext | None = None,
@@ -94,7 +106,7 @@ class Ottla:
         if not all(url.scheme in ("http", "https") and url.hostname and url.port != 0 and "@" not in url.netloc for url in self._urls):
             raise ValueError("The URL must look like http://HOST:PORT or https://HOST:PORT.")
         if re.search("[^!-~]", token or ""):
-            raise ValueError("The token may only have visible ASCII characters.")
+            raise ValueError("The token must contain only visible ASCII characters.")
         self._headers = {"Content-Type": "application/json"} | ({"Authorization": f"Bearer {token}"} if token else {})
         self._cluster, self._tls, self._retry_for = {"cluster": cluster} if cluster else {}, tls, retry_for
         self._lock = threading.RLock()  # Guards the four fields below.
@@ -102,25 +114,45 @@ class Ottla:
 
     def publish(self, topic: str, value: object, *, id: str | None = None, key: str | bytes | None = None,
                 headers: _Headers | None = None, partition: int | None = None, delay: float = 0) -> Receipt:
-        """Publishes one event, and returns when it is committed. Queues hold it back for `delay`. Raises OttlaError.
+        """Publishes one event, and blocks until it is committed.
 
-        `value` is bytes, None for a tombstone, or anything that `json.dumps` takes. `id` has 1 to 256 bytes, and is random by default.
+        Args:
+            value: Bytes, None for a tombstone, or any value that `json.dumps` accepts.
+            id: The deduplication id, 1 to 256 bytes. Default: a random UUID.
+            key: Events with the same key go to the same partition, unless `partition` is set.
+            delay: Seconds before queues deliver the event, up to 30 days. Consumers and streams receive it immediately.
+
+        Raises:
+            OttlaError: On a non-retriable error, or when `retry_for` has elapsed.
         """
-        event = _Pending(value, id, key, headers, partition=partition, delay_ms=round(delay * 1000) or None)
+        event = _PendingEvent(value, id, key, headers, partition=partition, delay_ms=round(delay * 1000) or None)
         self._deliver(topic, [event])
         return event.future.result()
 
     def producer(self, topic: str, *, linger: float = 0.005, batch_bytes: int = 256 << 10, buffer_bytes: int = 8 << 20) -> "Producer":
-        """Returns a producer, which sends a batch after `linger` or at `batch_bytes`. It holds up to `buffer_bytes` of JSON."""
+        """Creates a batching producer for a topic.
+
+        Args:
+            linger: Seconds to wait for more events before sending a batch.
+            batch_bytes: The size at which a batch is sent immediately. A larger event forms its own batch.
+            buffer_bytes: The maximum total JSON size of unacknowledged events.
+        """
         return Producer(lambda batch: self._deliver(topic, batch), linger, batch_bytes, buffer_bytes)
 
     def consume(self, topic: str, handle: Callable[[Event], object], *, group: str, start: str = "earliest",
                 client_id: str | None = None, session_timeout: float = 45, stop: threading.Event | None = None) -> None:
-        """Handles events one at a time, at least once, as a member of a group, until `stop` is set.
+        """Consumes a topic as a member of a group, until `stop` is set.
 
-        It commits only events whose handler has returned. If the handler raises, the member leaves its group and the call raises.
-        A group without a commit begins at `start`: earliest, latest or an ISO 8601 time. Operators see the member as `client_id`.
-        A dead member keeps its partitions for `session_timeout`, which is 1 to 3600.
+        Events are handled one at a time, at least once: an offset is committed only after its handler has returned. If the handler raises,
+        the member leaves the group and the exception propagates.
+
+        Args:
+            start: The start position if there is no committed offset: `earliest`, `latest`, or an ISO 8601 time.
+            client_id: The name shown in the group's member list.
+            session_timeout: Seconds without a heartbeat after which the member's partitions are reassigned, 1 to 3600.
+
+        Raises:
+            OttlaError: On a non-retriable error.
         """
         stop, committed = stop or threading.Event(), None
         subscription = {"topics": [topic], "group": group, "from": start, "auto_commit": False, **_encode("client_id", client_id)}
@@ -128,55 +160,71 @@ class Ottla:
             for page in pages:
                 member, handled = {"consumer_id": page["consumer_id"]}, {}
                 try:
-                    for event in map(_event, page["events"]):
+                    for event in map(_parse_event, page["events"]):
                         if stop.is_set():
                             return
                         handle(event)
                         handled[event.partition] = {"topic": topic, "partition": event.partition, "offset": event.offset + 1}
                     handled.clear()
-                    # A cursor covers all pages before it, so the next commit makes up for one that fails.
-                    error = page["cursor"] != committed and self._attempt("POST", "/offset", member | {"cursor": page["cursor"]})
+                    # Cursors are cumulative, so the next commit also covers a failed one.
+                    error = page["cursor"] != committed and self._try_request("POST", "/offset", member | {"cursor": page["cursor"]})
                     if error and not error.retriable and error.code != "not_assigned":
                         raise error
                     committed = committed if error else page["cursor"]
                 finally:
                     if handled:
-                        self._attempt("POST", "/offset", member | {"offsets": list(handled.values())})
+                        self._try_request("POST", "/offset", member | {"offsets": list(handled.values())})
 
     def work(self, queue: str, handle: Callable[[Event], object], *, stop: threading.Event | None = None) -> None:
-        """Works off a queue, one event at a time, and renews its lease. A handler's return accepts it, and an exception releases it."""
+        """Processes the events of a queue one at a time, until `stop` is set. The lease is renewed while the handler runs.
+
+        The event is accepted if the handler returns, dead-lettered if it raises `Rejected`, and released for redelivery on any other
+        exception.
+
+        Raises:
+            OttlaError: On a non-retriable error, such as `queue_not_found`.
+        """
         stop, path, failures = stop or threading.Event(), f"/queue/{quote(queue, safe='')}", 0
-        ack, take, verdict = f"{path}/ack", {**self._cluster, "id": str(uuid.uuid4()), "wait_ms": _POLL_WAIT_MS}, dict[str, str]()
+        ack_path, take, ack = f"{path}/ack", {**self._cluster, "id": str(uuid.uuid4()), "wait_ms": _POLL_WAIT_MS}, dict[str, str]()
         while not stop.is_set():
             try:
-                job, verdict, failures = self.request("POST", f"{path}/take", {**take, **verdict}), {}, 0
+                job, ack, failures = self.request("POST", f"{path}/take", {**take, **ack}), {}, 0
             except OttlaError as error:
                 stop.wait(_back_off(error, failures := failures + 1))
                 continue
             for event in job["events"]:
-                done = _every(job["lease_ms"] / 3000, lambda: self._attempt("POST", ack, self._cluster | {"renew": job["lease"]}))
+                renewal = self._cluster | {"renew": job["lease"]}
+                done = _every(job["lease_ms"] / 3000, lambda: self._try_request("POST", ack_path, renewal))
                 try:
-                    handle(_event(event))
-                    verdict = {"accept": job["lease"]}
+                    handle(_parse_event(event))
+                    ack = {"accept": job["lease"]}
                 except Exception as error:
-                    verdict = {"reject" if isinstance(error, Rejected) else "release": job["lease"], "reason": repr(error)[:200]}
+                    ack = {"reject" if isinstance(error, Rejected) else "release": job["lease"], "reason": repr(error)[:200]}
                 finally:
                     done.set()
-        self._attempt("POST", ack, self._cluster | verdict)
+        self._try_request("POST", ack_path, self._cluster | ack)
 
     def stream(self, topic: str, *, start: str = "earliest", stop: threading.Event | None = None) -> Generator[Event, None, None]:
-        """Yields the events of all partitions as they arrive, without a group. It continues at its place after a failure."""
+        """Yields the events of all partitions as they arrive, without a shared group. Resumes from its position after a retriable error.
+
+        Raises:
+            OttlaError: On a non-retriable error.
+        """
         with closing(self._pages({"topics": [topic], "from": start}, 45, stop := stop or threading.Event())) as pages:
             for page in pages:
-                yield from (_event(fields) for fields in page["events"] if not stop.is_set())
+                yield from (_parse_event(fields) for fields in page["events"] if not stop.is_set())
 
     def request(self, method: str, path: str, body: Mapping[str, object] | bytes | None = None) -> Any:
-        """Sends any request of the HTTP API once, and returns its JSON. Raises OttlaError, also after 30 s of silence."""
+        """Sends an API request without retries, and returns the parsed response.
+
+        Raises:
+            OttlaError: On an error response, a network failure, or a socket timeout after 30 s.
+        """
         node, connection = self._connection()
         url = self._urls[node]
         try:
             connection.request(method, url.path + path, json.dumps(body).encode() if isinstance(body, Mapping) else body, self._headers)
-            answer = _parse_answer(connection.getresponse())
+            response = _parse_response(connection.getresponse())
         except (OttlaError, OSError, HTTPException, json.JSONDecodeError) as raised:
             connection.close()
             if isinstance(raised, ssl.SSLError) and re.search("CERT|WRONG_VERSION_NUMBER", str(raised)):
@@ -192,7 +240,7 @@ class Ottla:
             self._pid, self._used_at = os.getpid(), time.monotonic()
             if self._node != node:
                 self.close()
-        return answer
+        return response
 
     def close(self) -> None:
         """Closes the idle connections. The client stays usable."""
@@ -212,14 +260,14 @@ class Ottla:
                 return self._node, HTTPSConnection(url.netloc, timeout=_REQUEST_TIMEOUT, context=self._tls)
             return self._node, HTTPConnection(url.netloc, timeout=_REQUEST_TIMEOUT)
 
-    def _deliver(self, topic: str, batch: list[_Pending]) -> None:
+    def _deliver(self, topic: str, batch: list[_PendingEvent]) -> None:
         deadline, failures = batch[-1].queued_at + self._retry_for, 0
         while failed := self._post(topic, batch):
             batch, error = list(failed), min(failed.values(), key=lambda each: each.retriable)
             if error.retriable and time.monotonic() < deadline:
                 time.sleep(_back_off(error, failures := failures + 1))
             elif not error.retriable and len(batch) > 1 and error.status in (207, 400, 413, 422):
-                # The server refuses good events together with a bad one. Halving the batch finds the bad one, and keeps the order.
+                # One invalid event also fails the valid events of its batch. Bisecting isolates it while preserving order.
                 self._deliver(topic, batch[: len(batch) // 2])
                 batch = batch[len(batch) // 2 :]
             else:
@@ -228,13 +276,13 @@ class Ottla:
                     event.future.set_exception(failure)
                 return
 
-    def _post(self, topic: str, batch: list[_Pending]) -> dict[_Pending, OttlaError]:
-        """Sends a batch once. Completes the committed events, and returns the others in their order."""
+    def _post(self, topic: str, batch: list[_PendingEvent]) -> dict[_PendingEvent, OttlaError]:
+        """Makes one attempt to send a batch. Completes the committed events, and returns the failed ones in order."""
         failed = {}
         try:
             body = b'{"events":[%b]}' % b",".join(event.json for event in batch)
-            answer = self.request("POST", "/events?" + urlencode({"topic": topic, **self._cluster}), body)
-            for event, result in zip(batch, answer["events"], strict=True):
+            response = self.request("POST", "/events?" + urlencode({"topic": topic, **self._cluster}), body)
+            for event, result in zip(batch, response["events"], strict=True):
                 if "error" in result:
                     failed[event] = OttlaError(**result["error"] | {"status": 207})
                 else:
@@ -246,11 +294,12 @@ class Ottla:
         return failed
 
     def _pages(self, subscription: Mapping[str, object], session_timeout: float, stop: threading.Event) -> Generator[Any, None, None]:
-        """Joins, polls and leaves. Each poll names the last cursor, so the server repeats an answer that was lost."""
+        """Joins the group, polls, and leaves on exit. Each poll sends the last cursor, so a lost response is fetched again."""
         subscription = {**subscription, **self._cluster, "session_timeout_ms": round(session_timeout * 1000)}
         consumer_id: int | None = None
         resume, failures = "", 0
-        left = _every(session_timeout / 3, lambda: (member := consumer_id) and self._attempt("POST", f"/consumer/{member}/heartbeat"))
+        stop_heartbeats = _every(
+            session_timeout / 3, lambda: (member := consumer_id) and self._try_request("POST", f"/consumer/{member}/heartbeat"))
         try:
             while not stop.is_set():
                 try:
@@ -262,17 +311,17 @@ class Ottla:
                     yield page
                 except OttlaError as error:
                     stop.wait(_back_off(error, failures := failures + 1))
-                    # Without a cursor, this consumer would continue after the lost answer. A new one begins at the committed offsets.
+                    # Without a cursor, this consumer would skip the events of the lost response. A new one starts at the committed offsets.
                     if consumer_id and not resume:
-                        self._attempt("DELETE", f"/consumer/{consumer_id}")
+                        self._try_request("DELETE", f"/consumer/{consumer_id}")
                         consumer_id = None
         finally:
-            left.set()
+            stop_heartbeats.set()
             if consumer_id:
-                self._attempt("DELETE", f"/consumer/{consumer_id}")
+                self._try_request("DELETE", f"/consumer/{consumer_id}")
 
-    def _attempt(self, method: str, path: str, body: Mapping[str, object] | None = None) -> OttlaError | None:
-        """Sends a request whose failure loses no event, and returns that failure."""
+    def _try_request(self, method: str, path: str, body: Mapping[str, object] | None = None) -> OttlaError | None:
+        """Sends a best-effort request whose failure cannot lose events. Logs and returns the error instead of raising it."""
         try:
             self.request(method, path, body)
             return None
@@ -282,18 +331,18 @@ class Ottla:
 
 
 class Producer:
-    """Publishes events in batches; `Ottla.producer` creates it. Thread-safe. The end of a `with` block flushes it.
+    """Publishes events in batches. Created by `Ottla.producer`. Thread-safe. Leaving a `with` block flushes it.
 
-    One request is in flight at a time, so each partition gets its events in the order of `send`.
-    Its thread keeps the program alive while events wait. Callbacks of futures run there, and must not call `send` or `flush`.
+    Only one request is in flight at a time, which preserves the `send` order within each partition. The sender thread keeps the process
+    alive while events are buffered. Future callbacks run on that thread, and must not call `send` or `flush`.
     """
 
-    def __init__(self, deliver: Callable[[list[_Pending]], None], linger: float, batch_bytes: int, buffer_bytes: int) -> None:
+    def __init__(self, deliver: Callable[[list[_PendingEvent]], None], linger: float, batch_bytes: int, buffer_bytes: int) -> None:
         self._deliver, self._linger, self._batch_bytes, self._buffer_bytes = deliver, linger, batch_bytes, buffer_bytes
         self._changed = threading.Condition()  # Guards all fields below.
-        self._queue: deque[_Pending] = deque()
-        # These count from the first event: all that was queued, all that has its result, and all that must not linger.
-        self._queued_bytes = self._done_bytes = self._urgent_bytes = 0
+        self._queue: deque[_PendingEvent] = deque()
+        # Cumulative byte counts: events queued, events completed, and events to send without lingering.
+        self._queued_bytes = self._done_bytes = self._flush_bytes = 0
         self._failure: BaseException | None = None
 
     def __enter__(self) -> Self:
@@ -304,12 +353,12 @@ class Producer:
 
     def send(self, value: object, *, id: str | None = None, key: str | bytes | None = None,
              headers: _Headers | None = None, partition: int | None = None, delay: float = 0) -> Future[Receipt]:
-        """Queues an event, with the arguments of `Ottla.publish`. Blocks while the buffer is full."""
-        event = _Pending(value, id, key, headers, partition=partition, delay_ms=round(delay * 1000) or None)
+        """Buffers an event, blocking while the buffer is full. See `Ottla.publish` for the arguments and the future's errors."""
+        event = _PendingEvent(value, id, key, headers, partition=partition, delay_ms=round(delay * 1000) or None)
         with self._changed:
-            while (held := self._queued_bytes - self._done_bytes) and held + len(event.json) > self._buffer_bytes:
+            while (buffered := self._queued_bytes - self._done_bytes) and buffered + len(event.json) > self._buffer_bytes:
                 self._await_done(self._done_bytes + 1)
-            if not held:
+            if not buffered:
                 threading.Thread(target=self._run, name="ottla-producer", daemon=False).start()
             event.queued_at = time.monotonic()
             self._queue.append(event)
@@ -319,7 +368,7 @@ class Producer:
         return event.future
 
     def flush(self) -> None:
-        """Sends the queued events now, and waits for their results. Raises the first failure since the last flush."""
+        """Sends the buffered events immediately, and waits for their results. Raises the first error since the last flush."""
         with self._changed:
             self._await_done(self._queued_bytes)
             failure, self._failure = self._failure, None
@@ -327,12 +376,12 @@ class Producer:
             raise failure
 
     def _await_done(self, total_bytes: int) -> None:
-        self._urgent_bytes = max(self._urgent_bytes, total_bytes)
+        self._flush_bytes = max(self._flush_bytes, total_bytes)
         self._changed.notify_all()
         self._changed.wait_for(lambda: self._done_bytes >= total_bytes)
 
     def _is_due(self) -> bool:
-        return self._urgent_bytes > self._done_bytes or self._queued_bytes - self._done_bytes >= self._batch_bytes
+        return self._flush_bytes > self._done_bytes or self._queued_bytes - self._done_bytes >= self._batch_bytes
 
     def _run(self) -> None:
         while True:
@@ -344,7 +393,7 @@ class Producer:
                     size_bytes += len(batch[-1].json)
             try:
                 self._deliver(batch)
-            except Exception as unexpected:  # Nobody must wait forever for a future.
+            except Exception as unexpected:  # Complete every future, so that no caller blocks forever.
                 for future in (event.future for event in batch if not event.future.done()):
                     future.set_exception(unexpected)
             with self._changed:
@@ -357,7 +406,7 @@ class Producer:
 
 
 def _every(seconds: float, action: Callable[[], object]) -> threading.Event:
-    """Repeats an action on a thread of its own, until the returned event is set."""
+    """Runs an action periodically on a daemon thread, until the returned event is set."""
     def repeat(done: threading.Event) -> None:
         while not done.wait(seconds):
             action()
@@ -375,23 +424,23 @@ def _decode(name: str, fields: Any) -> Any:
     return b64decode(fields[f"{name}_base64"]) if f"{name}_base64" in fields else fields.get(name)
 
 
-def _event(fields: Any) -> Event:
+def _parse_event(fields: Any) -> Event:
     headers = fields.get("headers") or {header["name"]: _decode("value", header) for header in fields.get("header_list", [])}
     return Event(fields["topic"], fields["partition"], fields["offset"], fields["timestamp"],
                  headers.pop("ottla-id", None), _decode("key", fields), _decode("value", fields), headers)
 
 
-def _parse_answer(response: HTTPResponse) -> Any:
+def _parse_response(response: HTTPResponse) -> Any:
     status, content_type, body = response.status, response.headers.get_content_type(), response.read()
     if status == 204 or (status < 300 and content_type == "application/json"):
         return None if status == 204 else json.loads(body)
     if content_type == "application/problem+json":
         raise OttlaError(**json.loads(body))
-    raise OttlaError("bad_answer", f"Not Ottla's JSON: {status} {body[:200]!r}", status=status, retriable=status in (429, 502, 503, 504))
+    raise OttlaError("bad_answer", f"Non-JSON response: {status} {body[:200]!r}", status=status, retriable=status in (429, 502, 503, 504))
 
 
 def _back_off(error: OttlaError, failures: int) -> float:
-    """Raises a lasting error. Else returns a longer pause after each failure, up to 2 s. Jitter keeps clients from returning at once."""
+    """Returns the retry delay in seconds: exponential backoff with jitter, up to 2 s. Raises `error` if it is not retriable."""
     if not error.retriable and error.code != "poll_superseded":
         raise error
     if failures % 30 == 1:

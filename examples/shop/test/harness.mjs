@@ -1,4 +1,4 @@
-// Processes that can be killed, and a proxy that loses answers. The tests of the libraries and of the recipes use them, too.
+// Test harness: killable processes, and a proxy that drops responses. Also used by the client and recipe tests.
 import assert from 'node:assert/strict';
 import { execSync, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
@@ -20,10 +20,10 @@ export async function until(condition) {
       cause = error;
     }
   }
-  throw new Error(`This never became true: ${condition}`, { cause });
+  throw new Error(`Timed out waiting for: ${condition}`, { cause });
 }
 
-/** Starts a program that ends with the test `t`. `output` collects its standard output. */
+/** Starts a process that is killed when the test `t` ends. `output` collects its standard output. */
 export function start(t, [command, ...args], env = {}) {
   const child = spawn(command, args, { env: { ...process.env, ...env }, stdio: ['ignore', 'pipe', 'inherit'] });
   const exitCode = once(child, 'close').then(([code]) => code);
@@ -41,7 +41,7 @@ export async function serve(t, handle) {
   return `http://127.0.0.1:${server.address().port}`;
 }
 
-/** Returns a port below the ephemeral ones, so that no outgoing connection takes it while its server is down. */
+/** Returns a port below the ephemeral range, so that no outgoing connection can take it while the server is down. */
 export async function freePort() {
   const port = randomInt(24_000, 25_000);
   const probe = http.createServer().listen(port, '127.0.0.1');
@@ -56,7 +56,7 @@ export async function startOttla(t, options = [], token, port) {
     url: `http://127.0.0.1:${port}`,
     async start() {
       server.kill = start(t, command, { OTTLA_LOG_LEVEL: 'error', OTTLA_LOG_AUDIT: 'off' }).kill;
-      await until(async () => (await fetch(`${server.url}/health/ready`)).status < 500); // A TLS port answers 400.
+      await until(async () => (await fetch(`${server.url}/health/ready`)).status < 500); // A TLS port returns 400.
     },
     async ask(path, body) {
       const headers = { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }) };
@@ -89,7 +89,7 @@ export async function startNodes(t, count, options) {
 
 /** Starts a proxy for the URL `target`, or for a random one of several. `rewrite` may change the body of each request. */
 export async function startProxy(t, target, rewrite = (body) => body) {
-  const traps = new Set();
+  const dropRules = new Set();
   const requests = [];
   async function forward(request, response) {
     const body = rewrite(await buffer(request));
@@ -99,19 +99,19 @@ export async function startProxy(t, target, rewrite = (body) => body) {
     const targets = [target].flat();
     const outgoing = http.request(targets[randomInt(targets.length)] + request.url, { method: request.method, headers, agent: false }).end(body);
     response.on('close', () => outgoing.destroy());
-    const answer = await new Promise((resolve, reject) => outgoing.on('response', resolve).on('error', reject));
-    const trap = answer.statusCode < 300 && [...traps].find(({ pattern }) => pattern.test(text));
-    if (!trap) return pipeline(answer, response.writeHead(answer.statusCode, answer.headers), () => {});
-    traps.delete(trap);
-    await trap.meanwhile?.();
+    const upstream = await new Promise((resolve, reject) => outgoing.on('response', resolve).on('error', reject));
+    const rule = upstream.statusCode < 300 && [...dropRules].find(({ pattern }) => pattern.test(text));
+    if (!rule) return pipeline(upstream, response.writeHead(upstream.statusCode, upstream.headers), () => {});
+    dropRules.delete(rule);
+    await rule.beforeDrop?.();
     response.destroy();
-    trap.resolve();
+    rule.resolve();
   }
   return {
     url: await serve(t, (request, response) => forward(request, response).catch(() => response.destroy())),
     requests,
-    /** Loses the next successful answer to a request whose "METHOD URL BODY" matches. `meanwhile` runs while the client still waits. */
-    loseAnswer: (pattern, meanwhile) => new Promise((resolve) => traps.add({ pattern, meanwhile, resolve })),
+    /** Drops the next successful response to a request whose "METHOD URL BODY" matches. `beforeDrop` runs while the client is waiting. */
+    loseAnswer: (pattern, beforeDrop) => new Promise((resolve) => dropRules.add({ pattern, beforeDrop, resolve })),
   };
 }
 

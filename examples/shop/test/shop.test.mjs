@@ -7,12 +7,12 @@ const TOPICS = ['orders', 'invoices', 'shipments'];
 const timeout = 600_000;
 
 test('each order is stored, billed, shipped and shown exactly once', { timeout }, async (t) => {
-  for (const [place, faults] of Object.entries(await runShop(t))) {
-    assert.deepEqual({ place, ...faults }, { place, lost: [], extra: [] });
+  for (const [location, faults] of Object.entries(await runShop(t))) {
+    assert.deepEqual({ location, ...faults }, { location, lost: [], extra: [] });
   }
 });
 
-test('without ids, the same check finds doubled orders', { timeout }, async (t) => {
+test('without ids, the same check finds duplicate orders', { timeout }, async (t) => {
   const faults = await runShop(t, (body) => String(body).replace(/"id":"[^"]*",|,"id":"[^"]*"/g, ''));
 
   assert.ok(faults['topic orders'].extra.includes('o-029'));
@@ -21,7 +21,7 @@ test('without ids, the same check finds doubled orders', { timeout }, async (t) 
   assert.ok(faults['topic shipments'].extra.includes('o-020'));
 });
 
-/** Runs the shop through its crashes. Returns the lost and the extra orders of each topic, and of each list on the page. */
+/** Runs the shop with injected crashes. Returns the lost and extra orders of each topic, and of each list on the page. */
 async function runShop(t, rewrite) {
   const site = await serve(t, (_, response) => response.setHeader('Content-Type', 'text/html').end(readFileSync('index.html')));
   const nodes = await startNodes(t, Number(process.env.NODES ?? 1), ['--allowed-origins', site]);
@@ -35,7 +35,7 @@ async function runShop(t, rewrite) {
   const placed = Array.from({ length: 99 }, (_, n) => `o-${String(n).padStart(3, '0')}`);
   for (const order of placed) writeFileSync(`${outbox}/${order}.json`, JSON.stringify({ order, item: 'cup' }));
 
-  // Each program dies at the worst moment: the server has stored its event, and the answer has not arrived.
+  // Each service is killed after the server has stored its event, but before the response arrives.
   const launch = (command) => start(t, command, { OTTLA_URL: proxy.url });
   async function crashAt(request, command) {
     await proxy.loseAnswer(request, launch(command).kill);
@@ -51,7 +51,7 @@ async function runShop(t, rewrite) {
   await serverCrash;
   console.log('kill -9 ottla serve');
 
-  // A customer buys while the server is down, and the first answer is lost, too.
+  // A customer buys while the server is down, and the first response is lost, too.
   await Promise.all([proxy.loseAnswer(/^POST \/events .*"orders".*teapot/s), page.click('button').then(server.start)]);
   placed.push((await page.getByText('Ordered').textContent()).replace('Ordered ', ''));
 
@@ -67,8 +67,8 @@ async function runShop(t, rewrite) {
     faults[`topic ${topic}`] = compare(placed, stored);
     faults[`page ${topic}`] = compare(placed, await shown.allTextContents());
   }
-  for (const [place, { lost, extra }] of Object.entries(faults)) {
-    console.log(`${place.padEnd(16)} ${placed.length} placed, ${lost.length} lost, ${extra.length} extra`);
+  for (const [location, { lost, extra }] of Object.entries(faults)) {
+    console.log(`${location.padEnd(16)} ${placed.length} placed, ${lost.length} lost, ${extra.length} extra`);
   }
   return faults;
 }
