@@ -30,7 +30,6 @@ import picocli.CommandLine.ScopeType;
     version = "ottla ${sys:ottla.version}",
     subcommands = {
       UploadBench.class,
-      ClientBench.class,
       ReadBench.class,
       TailBench.class,
       IdleBench.class,
