@@ -56,6 +56,9 @@ final class CommandTree {
    */
   static CommandLine build(Console console, String first) {
     CommandLine root = new CommandLine(new OttlaCommand());
+    if (first.equals("--help") || first.equals("-h")) {
+      Programs.addTo(root);
+    }
     for (String name : NAMES.contains(first) ? List.of(first) : NAMES) {
       root.addSubcommand(name, command(name, console));
     }

@@ -73,10 +73,10 @@ class CompletionTest {
                 "bench upload --c",
                 "torture --faults ''"))
         .containsExactly(
-            "--data-dir --disk-reserve-mib --disk-reserve",
-            "--all-groups --adopt",
+            "--data-dir --disk-reserve --disk-reserve-mib",
+            "--all-groups --alone --adopt",
             "--help --version --keep --nodes --url",
-            "upload client read tail idle producers transact restart nodes",
+            "upload read tail idle producers transact restart nodes",
             "--connections",
             "kill damage clock full heap pause clients requests idle nodes");
   }

@@ -1,7 +1,5 @@
 package io.ottla.cli;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cli.terminal.Console;
 import io.ottla.testkit.Golden;
@@ -23,13 +21,11 @@ class HelpTest {
    */
   @Test
   @DefaultLocale("und")
-  void everyCommandKeepsItsHelp() throws IOException, InterruptedException {
-    Process script = new ProcessBuilder("../ottla", "help").redirectErrorStream(true).start();
-    golden.add("./ottla help", new String(script.getInputStream().readAllBytes(), UTF_8));
-    assertThat(script.waitFor()).isZero();
-    ProgramsTest.programs().forEach(this::add);
+  void everyCommandKeepsItsHelp() throws IOException {
     OutputStream nowhere = OutputStream.nullOutputStream();
     Console console = new Console(InputStream.nullInputStream(), nowhere, nowhere, Map.of(), "");
+    golden.add("./ottla help", CommandTree.build(console, "--help").getUsageMessage(Ansi.OFF));
+    Programs.load().forEach(this::add);
     CommandTree.build(console, "").getSubcommands().forEach(this::add);
 
     golden.verify();

@@ -2,77 +2,53 @@ package io.ottla.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.cli.terminal.Console;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
-import picocli.CommandLine.Model.OptionSpec;
 
-/** What completion knows of the programs that {@code ./ottla} runs beside the command line. */
+/** Checks that the launcher and the man page agree with the picocli command tree. */
 class ProgramsTest {
-  private static final Pattern PROGRAM = Pattern.compile("(?m)^  (\\w+)\\) run (\\S+Main) ");
+  private static final Pattern LAUNCHED = Pattern.compile("(?m)^  (\\w+)\\)[^;]*? run (\\S+Main) ");
+  private static final Pattern MAN_ENTRY = Pattern.compile("(?m)^\\.TP\\n\\.B ([a-z][a-z |]*)$");
 
   @Test
-  void completionKnowsEveryOptionOfEveryProgram() throws IOException {
-    List<String> lines = new ArrayList<>();
-    programs().forEach((name, program) -> add(lines, name, program));
+  void launcherStartsTheProgramsThatHelpLists() throws IOException {
+    var launched =
+        LAUNCHED
+            .matcher(Files.readString(Path.of("../ottla")))
+            .results()
+            .map(match -> Map.entry(match.group(1), match.group(2)))
+            .toList();
 
-    assertThat(Programs.LINES.lines()).containsExactlyElementsOf(lines);
+    assertThat(launched).isEqualTo(Programs.MAIN_CLASSES);
+    assertThat(Programs.load()).hasSameSizeAs(launched);
   }
 
-  /** Returns the programs by their commands, in the order of {@code ./ottla}. */
-  static Map<String, CommandLine> programs() throws IOException {
-    Map<String, CommandLine> programs = new LinkedHashMap<>();
-    for (var program : PROGRAM.matcher(Files.readString(Path.of("../ottla"))).results().toList()) {
-      programs.put(program.group(1), new CommandLine(mainClass(program.group(2))));
-    }
-    return programs;
+  @Test
+  void manPageListsEveryCommandAndSubcommand() throws IOException {
+    OutputStream discard = OutputStream.nullOutputStream();
+    Console console = new Console(InputStream.nullInputStream(), discard, discard, Map.of(), "");
+    var commands = CommandTree.build(console, "--help").getSubcommands().values();
+    String page = Files.readString(Path.of("../distribution/ottla.1"));
+
+    assertThat(MAN_ENTRY.matcher(page).results().map(match -> match.group(1)))
+        .containsExactlyInAnyOrderElementsOf(
+            commands.stream().map(ProgramsTest::manEntry).toList());
   }
 
-  private static Class<?> mainClass(String name) {
-    try {
-      return Class.forName(name);
-    } catch (ClassNotFoundException e) {
-      throw new AssertionError(e);
-    }
-  }
-
-  /** Adds a line for the command and one for each of its subcommands. */
-  private static void add(List<String> lines, String words, CommandLine command) {
-    assertThat(command.getCommandSpec().mixinStandardHelpOptions()).as(words).isTrue();
-    lines.add(
-        command.getCommandSpec().options().stream()
-            .filter(option -> !option.usageHelp() && !option.versionHelp())
-            .map(ProgramsTest::described)
-            .sorted()
-            .collect(Collectors.joining(" ", words + " ", "")));
-    command
-        .getSubcommands()
-        .forEach(
-            (name, subcommand) -> {
-              if (!subcommand.getCommandSpec().usageMessage().hidden()) {
-                add(lines, words + " " + name, subcommand);
-              }
-            });
-  }
-
-  private static String described(OptionSpec option) {
-    if (option.arity().max() == 0) {
-      return option.longestName();
-    }
-    Iterable<String> values = option.completionCandidates();
-    return option.longestName()
-        + "="
-        + (values == null
-            ? ""
-            : StreamSupport.stream(values.spliterator(), false).collect(Collectors.joining(",")));
+  private static String manEntry(CommandLine command) {
+    return command.getSubcommands().values().stream()
+        .filter(subcommand -> !subcommand.getCommandSpec().usageMessage().hidden())
+        .map(CommandLine::getCommandName)
+        .collect(Collectors.joining(" | ", command.getCommandName() + " ", ""))
+        .strip();
   }
 }

@@ -57,8 +57,39 @@ class LauncherTest {
   }
 
   private Process serve(Map<String, String> variables) throws IOException {
+    return launch("serve", variables);
+  }
+
+  private Path createOldFile(String name) throws IOException {
+    Path file = work.resolve(name);
+    Files.createDirectories(file.getParent());
+    return Files.setLastModifiedTime(Files.createFile(file), FileTime.fromMillis(0));
+  }
+
+  /** Turns the installation into an unbuilt checkout with one nested module. */
+  private void createCheckout() throws IOException {
+    Files.writeString(
+        work.resolve("pom.xml"),
+        "<version>1.0.0-rc.1</version><modules><module>clients/java</module></modules>");
+    Files.setLastModifiedTime(work.resolve("pom.xml"), FileTime.fromMillis(0));
+    createOldFile("clients/java/pom.xml");
+    Files.createDirectory(work.resolve("build"));
+    Files.copy(Path.of("../build/checkout.sh"), work.resolve("build/checkout.sh"));
+    program("javac", "exit 1");
+    program("mvn", "echo \"$*\"");
+  }
+
+  private void createBuiltCheckout() throws IOException {
+    createCheckout();
+    createOldFile("server/target/ottla-server.jar");
+    createOldFile("server/target/lib/library.jar");
+    createOldFile("qa/tools/target/ottla-tools.jar");
+    createOldFile("qa/tools/target/lib/ottla-client-1.jar");
+  }
+
+  private Process launch(String command, Map<String, String> variables) throws IOException {
     ProcessBuilder builder =
-        new ProcessBuilder("bash", work.resolve("ottla").toString(), "serve")
+        new ProcessBuilder("bash", work.resolve("ottla").toString(), command)
             .redirectErrorStream(true)
             .redirectOutput(work.resolve("printed").toFile());
     builder.environment().clear();
@@ -114,15 +145,54 @@ class LauncherTest {
 
   @Test
   void theFirstServeBuildsTheCommandLineToo() throws IOException, InterruptedException {
-    Files.writeString(work.resolve("pom.xml"), "<version>1.0.0-rc.1</version>");
-    program("javac", "exit 1");
-    program("mvn", "echo \"$*\"");
+    createCheckout();
 
     assertThat(printedBy(serve(Map.of()))).contains("-Dottla.version=1.0.0-rc.1 ");
 
     assertThat(work.resolve("target/ottla-build.log"))
         .content()
         .contains("-pl server,cli,qa/tools ");
+  }
+
+  @Test
+  void changedSourceInNestedModuleTriggersRebuild() throws IOException, InterruptedException {
+    createBuiltCheckout();
+    Path source = createOldFile("clients/java/src/main/Client.java");
+    Path compilerState =
+        createOldFile(
+            "clients/java/target/maven-status/maven-compiler-plugin/compile/main/inputFiles.lst");
+    assertThat(printedBy(launch("demo", Map.of())))
+        .contains("qa/tools/target/ottla-tools.jar")
+        .doesNotContain("building");
+
+    Files.writeString(source, "changed");
+
+    assertThat(printedBy(launch("demo", Map.of()))).contains("building");
+    assertThat(compilerState).doesNotExist();
+  }
+
+  @Test
+  void missingModuleIsNotTreatedAsUpToDate() throws IOException, InterruptedException {
+    createBuiltCheckout();
+    Files.delete(work.resolve("clients/java/pom.xml"));
+
+    assertThat(printedBy(serve(Map.of()))).contains("clients/java/pom.xml", "building");
+  }
+
+  @Test
+  void helpInUnbuiltCheckoutDoesNotBuild() throws IOException, InterruptedException {
+    createCheckout();
+
+    assertThat(printedBy(launch("help", Map.of()))).contains("./ottla serve", "./ottla demo");
+    assertThat(work.resolve("target")).doesNotExist();
+  }
+
+  @Test
+  void packageRejectsTorture() throws IOException, InterruptedException {
+    Process script = launch("torture", Map.of());
+
+    assertThat(printedBy(script)).contains("source checkout").doesNotContain("ran ");
+    assertThat(script.exitValue()).isOne();
   }
 
   /**
@@ -153,8 +223,7 @@ class LauncherTest {
 
   @Test
   void aSignalEndsTheBuildWithTheScript() throws IOException, InterruptedException {
-    Files.writeString(work.resolve("pom.xml"), "<version>1</version>");
-    program("javac", "exit 1");
+    createCheckout();
     program("mvn", ENDLESS);
 
     assertThatASignalEndsEverything();

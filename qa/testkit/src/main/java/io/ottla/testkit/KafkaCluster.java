@@ -90,7 +90,7 @@ public final class KafkaCluster implements AutoCloseable {
   }
 
   private static ServerProcess.Command command(Path directory, String host) {
-    PackagedServer packaged = PackagedServer.find(Path.of(".."));
+    PackagedServer packaged = PackagedServer.find(Path.of("../.."));
     return new ServerProcess.Command(
         packaged.classPath(),
         packaged.jvmOptions(),
