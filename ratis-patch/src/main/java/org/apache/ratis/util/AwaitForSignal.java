@@ -4,42 +4,44 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The signal that tells a replica's apply thread of new commits. Thread-safe, with one waiting
- * thread.
+ * Notifies a replica's apply thread of new commits. Thread-safe, with at most one waiting thread.
  *
- * <p>Ratis' class of this name loses a signal that comes just before the wait, so the thread looks
- * ten times a second. This one keeps the signal for the next wait, and lets the thread sleep.
+ * <p>The Ratis class of this name loses a signal that arrives just before the wait, so the thread
+ * has to poll ten times a second. This replacement retains the signal, which lets an idle thread
+ * back off.
  */
 public class AwaitForSignal {
-  private static final int MOST_STRETCH = 64;
+  private static final int MAX_BACKOFF_FACTOR = 64;
 
   private final String name;
   private final Semaphore signals = new Semaphore(0);
 
-  /** The factor by which the next wait is longer. Used by the waiting thread only. */
-  private int stretch = 1;
+  /** Multiplier for the next timeout. Used by the waiting thread only. */
+  private int backoffFactor = 1;
 
   public AwaitForSignal(Object name) {
     this.name = name.toString();
   }
 
-  /** Waits until there was a signal since the last wait. */
+  /** Waits for a signal, unless one has arrived since the last wait. */
   public void await() throws InterruptedException {
     signals.acquire();
     signals.drainPermits();
   }
 
   /**
-   * Waits until there was a signal since the last wait, and returns whether there was. Each wait in
-   * vain doubles the time of the next one, up to 64 times the given time.
+   * Waits for a signal, unless one has arrived since the last wait. Each timeout doubles the next
+   * one, up to 64 times the given time.
+   *
+   * @return true if signalled, false on timeout
    */
   public boolean await(long time, TimeUnit unit) throws InterruptedException {
-    if (signals.tryAcquire(time * stretch, unit)) {
+    if (signals.tryAcquire(time * backoffFactor, unit)) {
       signals.drainPermits();
-      stretch = 1;
+      backoffFactor = 1;
       return true;
     }
-    stretch = Math.min(MOST_STRETCH, 2 * stretch);
+    backoffFactor = Math.min(MAX_BACKOFF_FACTOR, 2 * backoffFactor);
     return false;
   }
 

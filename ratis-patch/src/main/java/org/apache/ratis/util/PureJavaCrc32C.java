@@ -5,9 +5,9 @@ import java.util.zip.CRC32C;
 import java.util.zip.Checksum;
 
 /**
- * The checksum of journal entries (CRC-32C, RFC 3720), computed by instructions of the processor.
- * It has the name and the results of the class that Ratis brings, which computes in Java and is
- * about 30 times slower. One owner.
+ * The checksum of journal entries (CRC-32C, RFC 3720), computed with CPU instructions. Replaces the
+ * Ratis class of this name, which gives the same results but is about 30 times slower. Not
+ * thread-safe.
  */
 public class PureJavaCrc32C implements Checksum {
   private final CRC32C crc = new CRC32C();

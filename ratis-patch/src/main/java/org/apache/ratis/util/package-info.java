@@ -1,4 +1,4 @@
-/** The classes of Ratis that this module replaces. All others come from Ratis as they are. */
+/** Replacements for two Ratis classes. The rest of ratis-common is repackaged unchanged. */
 @NullMarked
 package org.apache.ratis.util;
 

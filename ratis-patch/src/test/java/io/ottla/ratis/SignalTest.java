@@ -1,4 +1,4 @@
-package io.ottla.engine;
+package io.ottla.ratis;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,7 +10,7 @@ class SignalTest {
   private final AwaitForSignal commits = new AwaitForSignal("commits");
 
   @Test
-  void signalsBeforeAWaitEndThatWaitAndNoOther() throws InterruptedException {
+  void pendingSignalsReleaseExactlyOneWait() throws InterruptedException {
     commits.signal();
     commits.signal();
 

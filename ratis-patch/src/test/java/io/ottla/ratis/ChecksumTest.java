@@ -1,4 +1,4 @@
-package io.ottla.engine;
+package io.ottla.ratis;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -19,18 +19,18 @@ class ChecksumTest {
   private final Checksum checksum = new PureJavaCrc32C();
 
   @Test
-  void itIsTheChecksumThatJournalsHave() {
+  void matchesTheCrc32cCheckValue() {
     checksum.update(DIGITS, 0, DIGITS.length);
 
     assertThat(checksum.getValue()).isEqualTo(CHECK);
   }
 
   @Test
-  void itIsTheSameForEachKindOfInput() {
-    for (ByteBuffer kind :
+  void allUpdateMethodsAgree() {
+    for (ByteBuffer buffer :
         new ByteBuffer[] {ByteBuffer.allocate(9), ByteBuffer.allocateDirect(9)}) {
       checksum.reset();
-      checksum.update(kind.put(DIGITS).flip());
+      checksum.update(buffer.put(DIGITS).flip());
       assertThat(checksum.getValue()).isEqualTo(CHECK);
     }
     checksum.reset();
@@ -41,11 +41,11 @@ class ChecksumTest {
   }
 
   @Test
-  void theEngineHasNoOther() {
-    assertThat(place(PureJavaCrc32C.class)).isEqualTo(place(LifeCycle.class));
+  void replacementIsPackagedWithTheRatisClasses() {
+    assertThat(codeSource(PureJavaCrc32C.class)).isEqualTo(codeSource(LifeCycle.class));
   }
 
-  private static CodeSource place(Class<?> type) {
+  private static CodeSource codeSource(Class<?> type) {
     return type.getProtectionDomain().getCodeSource();
   }
 }
