@@ -74,16 +74,9 @@
     <!-- Tests' JVMs live for minutes at most: the quick compiler leaves the processors to the tests. -->
     <test.jvm.flags>${jvm.flags} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms768m -Xmx768m ${test.memory.flags} -Dottla.full=${ottla.full}</test.jvm.flags>
     <ottla.full>false</ottla.full>
-    <!-- Only `mvn verify -Pfull` runs these, as together they take as long as all the others. `-Dtest` and `-Dit.test` run whatever they name. -->
-    <slow.tests>
-      **/RecoveryModelTest.java, **/GroupRecoveryTest.java, **/LostDirectoriesTest.java, **/PowerCutTest.java,
-      **/SlowLinksTest.java, **/SlowNodesTest.java,
-      **/GrowthTest.java, **/MovingLeadTest.java, **/ClientMemoryTest.java, **/SurvivingProducerTest.java, **/DocumentsIT.java, **/GrowthIT.java,
-      **/RecoverIT.java, **/system/NodesIT.java, **/KafkaNodesIT.java, **/KafkaRollingStopsIT.java, **/KafkaProducerIT.java,
-      **/KafkaExactlyOnceIT.java, **/BigGroupIT.java, **/ManyConnectionsIT.java, **/FullSharesIT.java, **/StreamResumeIT.java,
-      **/BrowserStreamIT.java, **/InterruptedChangesIT.java, **/*ChaosIT.java, **/*AttackIT.java, **/SeededBugsIT.java,
-      **/RotOnNodesTest.java, **/RecoveredMetadataTest.java, **/MoreNodesIT.java, **/BankIT.java
-    </slow.tests>
+    <!-- Tests with @Tag("slow") run only with -Pfull, or when -Dtest or -Dit.test selects them. -->
+    <unit.excluded.tags>slow</unit.excluded.tags>
+    <integration.excluded.tags>slow</integration.excluded.tags>
   </properties>
 
   <dependencyManagement>
@@ -203,10 +196,7 @@
           <configuration>
             <argLine>${test.jvm.flags}</argLine>
             <trimStackTrace>false</trimStackTrace>
-            <excludes>
-              <exclude>**/*$*</exclude>
-              <exclude>${slow.tests}</exclude>
-            </excludes>
+            <excludedGroups>${unit.excluded.tags}</excludedGroups>
           </configuration>
         </plugin>
         <plugin>
@@ -218,8 +208,8 @@
             <trimStackTrace>false</trimStackTrace>
             <excludes>
               <exclude>**/*$*</exclude>
-              <exclude>${slow.tests}</exclude>
             </excludes>
+            <excludedGroups>${integration.excluded.tags}</excludedGroups>
           </configuration>
           <executions>
             <execution>
@@ -406,8 +396,23 @@
       <!-- `mvn verify -Pfull` runs every test. -->
       <id>full</id>
       <properties>
-        <slow.tests>none</slow.tests>
+        <unit.excluded.tags/>
+        <integration.excluded.tags/>
         <ottla.full>true</ottla.full>
+      </properties>
+    </profile>
+    <profile>
+      <id>selected-unit-tests</id>
+      <activation><property><name>test</name></property></activation>
+      <properties>
+        <unit.excluded.tags/>
+      </properties>
+    </profile>
+    <profile>
+      <id>selected-integration-tests</id>
+      <activation><property><name>it.test</name></property></activation>
+      <properties>
+        <integration.excluded.tags/>
       </properties>
     </profile>
     <profile>

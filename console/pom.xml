@@ -13,13 +13,6 @@
   <name>Ottla console</name>
   <description>The files of the console in a browser.</description>
 
-  <dependencies>
-    <!-- Checks the types of the scripts. It is a Java program, so the build needs no npm. -->
-    <dependency><groupId>com.google.javascript</groupId><artifactId>closure-compiler</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
-  </dependencies>
-
   <build>
     <plugins>
       <!-- The page loads the libraries as they are. Each lies beside the page's own files, with its licence. -->

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * test's own. The shell has no locale and lives in another time zone, and the server's numbers
  * would be Arabic if anything of it depended on that.
  */
+@Tag("slow")
 class DocumentsIT {
   private static final Path ROOT = Path.of(System.getProperty("ottla.root", "..")).toAbsolutePath();
   private static final String USUAL_PORT = "8080";

@@ -17,11 +17,13 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /** A real browser's {@code EventSource} gets every event in order, whatever the server does. */
+@Tag("slow")
 class BrowserStreamIT {
   private static final String TOPIC = "orders";
   private static final Duration PATIENCE = Duration.ofSeconds(30);

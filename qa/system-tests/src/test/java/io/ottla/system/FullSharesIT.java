@@ -19,10 +19,12 @@ import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clients that want more of a server's heap than there is, beside a neighbour. */
+@Tag("slow")
 class FullSharesIT {
   private static final int MEBIBYTE = 1 << 20;
   private static final Duration PATIENCE = Duration.ofSeconds(60);

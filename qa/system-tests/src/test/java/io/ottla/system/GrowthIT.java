@@ -18,12 +18,14 @@ import java.util.concurrent.Callable;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 
 /** A single server with data becomes the second of three nodes, each a process on this machine. */
+@Tag("slow")
 class GrowthIT {
   private static final int NODES = 3;
   private static final int OLD = 2;

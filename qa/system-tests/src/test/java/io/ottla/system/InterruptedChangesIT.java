@@ -21,6 +21,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +35,7 @@ import tools.jackson.databind.JsonNode;
  * {@code -Dottla.rounds} says how many there are, and {@code -Dottla.seed} repeats their moments.
  */
 @Timeout(value = 1, unit = TimeUnit.HOURS)
+@Tag("slow")
 class InterruptedChangesIT {
   private static final int ROUNDS = Integer.getInteger("ottla.rounds", 2);
   private static final long SEED = Long.getLong("ottla.seed", System.nanoTime());

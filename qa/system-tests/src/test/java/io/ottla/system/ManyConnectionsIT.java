@@ -18,10 +18,12 @@ import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clients that open connections and leave them idle, more than the process can hold. */
+@Tag("slow")
 class ManyConnectionsIT {
   private static final Duration PATIENCE = Duration.ofSeconds(10);
   private static final byte[] GET =

@@ -27,6 +27,7 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,6 +39,7 @@ import tools.jackson.databind.JsonNode;
 /** Deployments of more than three processes. */
 @Timeout(900)
 @Isolated("it measures how long something takes")
+@Tag("slow")
 class MoreNodesIT {
 
   private static final String FILLER = "x".repeat(500_000);

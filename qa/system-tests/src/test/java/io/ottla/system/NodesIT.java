@@ -26,12 +26,14 @@ import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /** A deployment of three processes on this machine. One is killed, and one loses its disk. */
+@Tag("slow")
 class NodesIT {
   private static final int NODES = 3;
   private static final String TOPIC = "orders";

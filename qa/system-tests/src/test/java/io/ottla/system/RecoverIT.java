@@ -11,10 +11,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code ./ottla recover} as a process beside a server's data: what its options do. */
+@Tag("slow")
 class RecoverIT {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final int EVENTS = 30;

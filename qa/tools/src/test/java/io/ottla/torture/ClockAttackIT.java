@@ -13,10 +13,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The short form of {@code ./ottla torture --faults clock}: one jump, and a start in 1970. */
+@Tag("slow")
 class ClockAttackIT {
   private static final int JUMPS = 2;
 

@@ -7,10 +7,12 @@ import io.ottla.torture.run.Run;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The short form of {@code ./ottla torture --faults damage}: four starts or so. */
+@Tag("slow")
 class DamageAttackIT {
   private static final int DAMAGES = 24;
 

@@ -7,6 +7,7 @@ import io.ottla.torture.run.Run;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The short form of {@code ./ottla torture --faults full}: a disk that is full once. It needs the
  * right to mount one; {@code FullDiskTest} of the broker needs none.
  */
+@Tag("slow")
 class FullAttackIT {
   private static final int TIMES = 1;
 

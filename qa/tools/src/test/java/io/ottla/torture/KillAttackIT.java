@@ -6,10 +6,12 @@ import io.ottla.torture.run.Run;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The short form of {@code ./ottla torture --faults kill}. */
+@Tag("slow")
 class KillAttackIT {
   private static final int KILLS = 3;
   private static final int EVENTS = 10_000;

@@ -8,10 +8,12 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The short form of {@code ./ottla torture --faults pause}: SIGSTOP, and SIGCONT after a while. */
+@Tag("slow")
 class PauseAttackIT {
   private static final List<Duration> PAUSES = List.of(Duration.ofSeconds(4));
 

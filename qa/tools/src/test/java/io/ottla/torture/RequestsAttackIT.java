@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.torture.run.Run;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The short form of {@code ./ottla torture --faults requests}. */
+@Tag("slow")
 class RequestsAttackIT {
   private static final int REQUESTS = 3_000;
 

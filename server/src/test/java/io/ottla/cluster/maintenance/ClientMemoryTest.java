@@ -52,10 +52,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A server whose clients have filled the memory that is theirs: neighbours are served. */
+@Tag("slow")
 class ClientMemoryTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final long PLENTY = 1L << 30;

@@ -36,6 +36,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,6 +45,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** What is left of a group that nothing else can save becomes all of it. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("slow")
 class GroupRecoveryTest {
   private static final Instant NOW = Instant.parse("2026-11-27T10:00:00Z");
   private static final int GROUP = 1;

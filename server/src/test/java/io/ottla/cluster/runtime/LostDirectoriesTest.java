@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Identity files and whole directories go missing, rot, or come back as they were long ago. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("slow")
 class LostDirectoriesTest {
   @TempDir Path data;
   @TempDir Path otherData;

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * is read from it, and it takes new events. A seed makes the same choices again, but threads run as
  * they like: it need not meet the same moments.
  */
+@Tag("slow")
 class PowerCutTest {
   private static final int CUTS = Integer.getInteger("ottla.power.cuts", 120);
   private static final long SEED = Long.getLong("ottla.seed", System.nanoTime());

@@ -8,6 +8,7 @@ import io.ottla.testkit.Explorer;
 import io.ottla.testkit.Explorer.Found;
 import java.util.EnumSet;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  * bounds for all ways of losing data. That takes minutes, and some GB of heap.
  */
 @Execution(ExecutionMode.SAME_THREAD) // one after the other, since each needs 100 MB
+@Tag("slow")
 class RecoveryModelTest {
   /** The conditions that the model does not need beside the others. */
   private static final Set<Condition> SPARE =

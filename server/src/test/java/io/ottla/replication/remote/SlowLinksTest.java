@@ -11,12 +11,14 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three machines with the times of production, which are slower than these times expect. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
+@Tag("slow")
 class SlowLinksTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 

@@ -49,11 +49,13 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A cluster whose metadata went back by hand, while its data groups have all that came later. */
+@Tag("slow")
 class RecoveredMetadataTest {
   private static final Duration LONG = Duration.ofSeconds(20);
   private static final String LAST = "the last entry";

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.Function;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -66,6 +67,7 @@ class QueueStateTest {
   }
 
   /** Compiles the state with one wrong piece of code, and runs the model against that. */
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource(
       delimiter = '~',

@@ -22,10 +22,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A seed that failed can be given as the system property {@code seed}. */
+@Tag("slow")
 class ClientChaosIT {
   private static final int RECORDS = 100_000;
   private static final int KEYS = 997;

@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -29,6 +30,7 @@ import tools.jackson.databind.JsonNode;
 
 /** A thousand members come and go; then the group comes to rest within the contract's time. */
 @Isolated("it measures how long something takes")
+@Tag("slow")
 class BigGroupIT {
   private static final int MEMBERS = 1_000;
   private static final int PARTITIONS = 200;

@@ -23,6 +23,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
@@ -32,6 +33,7 @@ import tools.jackson.databind.JsonNode;
  * round is a group and a topic of its own; {@code -Dottla.rounds} says how many, {@code
  * -Dottla.seed} repeats a run's choices.
  */
+@Tag("slow")
 class GroupChaosIT {
   private static final int ROUNDS = Integer.getInteger("ottla.rounds", 1);
   private static final int KILLS = 2;

@@ -23,6 +23,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
@@ -31,6 +32,7 @@ import tools.jackson.databind.JsonNode;
  * A stream that broke goes on from the last id that was seen: nothing is missed, nothing twice.
  * Each test has a topic of its own, and leaves a server to the next.
  */
+@Tag("slow")
 class StreamResumeIT {
   private static final Duration SOON = Duration.ofSeconds(20);
 

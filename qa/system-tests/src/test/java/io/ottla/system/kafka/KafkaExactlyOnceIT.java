@@ -14,6 +14,7 @@ import java.util.stream.LongStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * is lost. The client never reports an error. {@link ProducerTrial} names the properties that make
  * this longer.
  */
+@Tag("slow")
 class KafkaExactlyOnceIT {
   private static final String AT_LEAST_ONCE = "at-least-once";
 

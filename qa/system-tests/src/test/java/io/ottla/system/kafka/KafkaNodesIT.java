@@ -50,11 +50,13 @@ import org.apache.kafka.common.utils.Utils;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /** Kafka's clients and three nodes, each of which has the port of its broker. */
+@Tag("slow")
 class KafkaNodesIT {
   private static final int NODES = 3;
   private static final int RECORDS = 200;

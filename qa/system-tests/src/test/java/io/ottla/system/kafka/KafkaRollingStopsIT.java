@@ -8,10 +8,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.SplittableRandom;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Brokers that are stopped and started one after the other, while Kafka's producer sends. */
+@Tag("slow")
 class KafkaRollingStopsIT {
   private static final String TOPIC = "numbers";
   private static final Duration LIMIT = Duration.ofSeconds(60);

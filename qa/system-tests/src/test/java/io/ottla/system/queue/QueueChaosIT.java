@@ -44,6 +44,7 @@ import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.serialization.StringDeserializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,6 +56,7 @@ import tools.jackson.databind.JsonNode;
  * many kills there are.
  */
 @Timeout(value = 3, unit = TimeUnit.HOURS)
+@Tag("slow")
 class QueueChaosIT {
   private static final int KILLS = Integer.getInteger("ottla.queue.kills", 1);
   private static final int LEASE_MS = 2000;

@@ -20,6 +20,7 @@ import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
 import net.bytebuddy.ByteBuddy;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A checker that has never gone red proves nothing. {@code -Dottla.bugs=all} tries every bug,
  * {@code -Dottla.bugs=} and their names some of them; else there are five.
  */
+@Tag("slow")
 class SeededBugsIT {
   private static final String ALL = "all";
   private static final String SOME =

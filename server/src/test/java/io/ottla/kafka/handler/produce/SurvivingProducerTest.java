@@ -48,6 +48,7 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -56,6 +57,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Kafka's own producer with idempotence, while connections are cut within requests and answers, and
  * while the leaders crash. Each value is there once and in order.
  */
+@Tag("slow")
 class SurvivingProducerTest {
   /** The address that the server tells its clients, where only the proxies listen. */
   private static final String PROXIED = "127.0.0.2";

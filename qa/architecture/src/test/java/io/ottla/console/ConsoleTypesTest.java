@@ -20,13 +20,15 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The scripts of the console fit together, as the Closure Compiler sees them. */
-class TypesTest {
-  private static final Path SCRIPTS = Path.of("src/main/resources/io/ottla/console");
-  private static final Path TYPES = Path.of("src/main/types");
+/** Type-checks the console's JavaScript with the Closure Compiler. */
+class ConsoleTypesTest {
+  private static final Path SOURCES =
+      Path.of("../../console/src/main").toAbsolutePath().normalize();
+  private static final Path SCRIPTS = SOURCES.resolve("resources/io/ottla/console");
+  private static final Path TYPES = SOURCES.resolve("types");
 
   @Test
-  void theTypesOfAllScriptsFit() throws IOException {
+  void allScriptsPassTheTypeCheck() throws IOException {
     Compiler compiler = check(sources(SCRIPTS));
 
     assertThat(compiler.getErrors()).isEmpty();
@@ -34,7 +36,7 @@ class TypesTest {
   }
 
   @Test
-  void aWrongArgumentIsFound() throws IOException {
+  void wrongArgumentTypeIsDetected() throws IOException {
     List<SourceFile> sources = new ArrayList<>(sources(SCRIPTS));
     sources.add(
         SourceFile.fromCode(
@@ -60,11 +62,11 @@ class TypesTest {
     options.setLanguageIn(LanguageMode.UNSTABLE);
     options.setModuleResolutionMode(ResolutionMode.BROWSER);
     options.setWarningLevel(DiagnosticGroups.CHECK_TYPES, CheckLevel.ERROR);
-    List<SourceFile> known =
+    List<SourceFile> externs =
         new ArrayList<>(CommandLineRunner.getBuiltinExterns(Environment.BROWSER));
-    known.addAll(sources(TYPES));
+    externs.addAll(sources(TYPES));
     Compiler compiler = new Compiler(new PrintStream(PrintStream.nullOutputStream()));
-    compiler.compile(known, sources, options);
+    compiler.compile(externs, sources, options);
     return compiler;
   }
 }
