@@ -9,9 +9,9 @@
   <version>1.0.0-rc.1</version>
   <packaging>pom</packaging>
   <name>Ottla</name>
-  <description>A replicated, partitioned log that is spoken to over plain HTTP.</description>
+  <description>A replicated, partitioned log with an HTTP API and Kafka protocol support.</description>
 
-  <!-- A module may need only modules above it; ARCHITECTURE.md says what each one is. -->
+  <!-- A module may depend only on modules listed before it. ARCHITECTURE.md describes them. -->
   <modules>
     <module>qa/testkit</module>
     <module>ratis-patch</module>
@@ -27,7 +27,7 @@
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.compiler.release>25</maven.compiler.release>
-    <!-- Every dependency's and plugin's version stands here and nowhere else. -->
+    <!-- Dependency and plugin versions are declared only in this file. -->
     <ratis.version>3.3.0</ratis.version>
     <helidon.version>4.5.0</helidon.version>
     <jackson.version>3.1.0</jackson.version>
@@ -68,10 +68,10 @@
     <java.command>java</java.command>
     <!-- Flags that every JVM running Ottla needs; `./ottla` passes the same. -->
     <jvm.flags>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</jvm.flags>
-    <!-- Loading and compiling classes cause no full collection. Only Linux knows the flag for huge pages. `.mvn/jvm.config` is alike. -->
-    <!-- Java's counters stay out of a mapped file, which lets a busy disk stop all threads. -->
+    <!-- Sized so that class loading and JIT compilation trigger no full GC, as in `.mvn/jvm.config`. The huge pages flag is Linux-only. -->
+    <!-- Performance counters are not memory-mapped, because a busy disk could then stall all threads. -->
     <test.memory.flags>-XX:+PerfDisableSharedMem -XX:MetaspaceSize=128m -XX:ReservedCodeCacheSize=240m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</test.memory.flags>
-    <!-- Tests' JVMs live for minutes at most: the quick compiler leaves the processors to the tests. -->
+    <!-- Test JVMs are short-lived, so they use only the C1 compiler. -->
     <test.jvm.flags>${jvm.flags} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms768m -Xmx768m ${test.memory.flags} -Dottla.full=${ottla.full}</test.jvm.flags>
     <ottla.full>false</ottla.full>
     <!-- Tests with @Tag("slow") run only with -Pfull, or when -Dtest or -Dit.test selects them. -->
@@ -89,7 +89,7 @@
       <dependency><groupId>io.ottla</groupId><artifactId>ottla-tools</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.ottla</groupId><artifactId>ottla-cli</artifactId><version>${project.version}</version></dependency>
 
-      <!-- The module `engine` has the classes of ratis-common, but for two. -->
+      <!-- The module `ratis-patch` replaces ratis-common. -->
       <dependency>
         <groupId>org.apache.ratis</groupId>
         <artifactId>ratis-server</artifactId>
@@ -139,7 +139,7 @@
       <dependency><groupId>net.logstash.logback</groupId><artifactId>logstash-logback-encoder</artifactId><version>${logstash-logback-encoder.version}</version></dependency>
       <dependency><groupId>io.prometheus</groupId><artifactId>prometheus-metrics-bom</artifactId><version>${prometheus-metrics.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
-      <!-- Only the compiler and its checks read these annotations. Modules name this first, as a library of Ratis' contains the same classes. -->
+      <!-- Compile-time annotations. Modules declare this dependency first, because a Ratis jar contains the same classes. -->
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version><scope>provided</scope></dependency>
       <dependency><groupId>com.google.googlejavaformat</groupId><artifactId>google-java-format</artifactId><version>${google-java-format.version}</version></dependency>
       <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId><version>${hdrhistogram.version}</version></dependency>
@@ -179,10 +179,10 @@
             <compilerArgs>
               <arg>-Xlint:all,-processing,-classfile,-exports,-requires-automatic</arg>
               <arg>-Werror</arg>
-              <!-- A Maven on an older Java starts a javac for each compilation. The quick compiler and the simple collector cost least there. -->
+              <!-- On an older JDK, Maven forks javac for each compilation. C1 and the serial collector minimize that cost. -->
               <arg>-J-XX:TieredStopAtLevel=1</arg>
               <arg>-J-XX:+UseSerialGC</arg>
-              <!-- The first compiler leaves its loaded classes to the next ones. -->
+              <!-- The forked compilers share a class data archive. -->
               <arg>-J-XX:+AutoCreateSharedArchive</arg>
               <arg>-J-XX:SharedArchiveFile=${maven.multiModuleProjectDirectory}/target/javac.jsa</arg>
               <arg>-J-Xlog:disable</arg>
@@ -318,13 +318,13 @@
 
   <profiles>
     <profile>
-      <!-- Error Prone and NullAway are part of each compilation. Only `./ottla` builds without them, and says ottla.run. -->
+      <!-- Error Prone and NullAway run in every compilation unless ottla.run is set, as it is by `./ottla`. -->
       <id>error-prone</id>
       <activation><property><name>!ottla.run</name></property></activation>
       <properties>
-        <!-- The command line sets these fields before it runs a command. -->
+        <!-- picocli injects these fields before it runs a command. -->
         <nullaway.fields>picocli.CommandLine.(Option|Parameters|ArgGroup|Mixin|Spec|ParentCommand)</nullaway.fields>
-        <!-- These return null only where the callers know that they do not: for a missing key, the parent of a root, an unset reference. -->
+        <!-- Treated as non-null: callers rule out a missing key, the parent of a root, or an unset reference. -->
         <nullaway.maps>java.util.Map.get,java.util.HashMap.get,java.util.SortedMap.get,java.util.TreeMap.get</nullaway.maps>
         <nullaway.shared>java.util.concurrent.ConcurrentHashMap.get,java.util.concurrent.atomic.AtomicReference.get</nullaway.shared>
         <nullaway.paths>java.nio.file.Path.getFileName,java.nio.file.Path.getParent</nullaway.paths>
@@ -347,7 +347,7 @@
                   <arg>-XDcompilePolicy=simple</arg>
                   <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
                   <arg>--should-stop=ifError=FLOW</arg>
-                  <!-- For a javac of its own. `.mvn/jvm.config` says the same for a Maven that compiles in its own JVM. -->
+                  <!-- For a forked javac. `.mvn/jvm.config` has the same flags for in-process compilation. -->
                   <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
                   <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
                   <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
@@ -373,7 +373,7 @@
                   <id>default-testCompile</id>
                   <configuration>
                     <compilerArgs combine.children="append">
-                      <!-- Tests give nulls to see what happens, and set their fields before each test. -->
+                      <!-- Tests pass null deliberately, and initialize fields in setup methods. -->
                       <arg>-Xplugin:ErrorProne -Xep:NullAway:OFF</arg>
                     </compilerArgs>
                   </configuration>

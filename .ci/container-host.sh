@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The machine of .ci/containers, with its Docker and its Kubernetes. Their files are in $directory, and their logs in $logs.
+# Sets up the isolated Docker and Kubernetes host of .ci/containers. State goes to $directory, and logs to $logs.
 
 address=10.77.0.1
 
@@ -8,12 +8,12 @@ daemon() {
 }
 
 # Gives this machine the name $host, and connects it to the network namespace `outside`.
-make_machines() {
+create_hosts() {
   local setting
   mount -t tmpfs run /run
   mount -t tmpfs lib /var/lib
   mount --bind "$logs" /var/log
-  # These settings belong to the real machine. The daemons change copies of them.
+  # These sysctls are not namespaced. Bind-mount copies, so that the daemons cannot change the real host.
   for setting in /proc/sys/{kernel/{panic,panic_on_oops,keys/root_max*},vm/{overcommit_memory,panic_on_oom}}; do
     cat "$setting" >"/run/${setting##*/}"
     mount --bind "/run/${setting##*/}" "$setting"
@@ -100,7 +100,7 @@ start_kubernetes() {
   local volume
   start_control_plane
   start_node
-  # Without this label, the one machine takes three pods that ask for a machine each.
+  # Removing this label disables the pods' anti-affinity, so that one host can run all three.
   kubectl label node --all kubernetes.io/hostname-
   for volume in volume-{1..4}; do
     mkdir "$volume"

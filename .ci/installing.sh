@@ -18,7 +18,7 @@ await() {
   local deadline=$((SECONDS + 300)) output
   until output=$("$@" 2>&1); do
     ((SECONDS < deadline)) || {
-      echo "gave up waiting for $*: $output" >&2
+      echo "timed out waiting for $*: $output" >&2
       exit 1
     }
     sleep 1
@@ -34,7 +34,7 @@ documented() {
     END { if (!found) print "echo docs/install.md lacks these commands >&2; false" }' "$checkout/docs/install.md"
 }
 
-# prepare PROGRAM:PACKAGE...: installs the missing programs, and makes Ottla's packages and a minimal Debian 12.
+# prepare PROGRAM:PACKAGE...: installs the missing programs, and builds Ottla's packages and a minimal Debian 12.
 prepare() {
   local pair missing=()
   [[ $EUID -eq 0 ]] || {

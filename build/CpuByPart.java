@@ -12,14 +12,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Runs a command, and prints which of its processes took how much CPU: {@code java build/CpuByPart.java mvn -B verify}. It needs Linux,
- * and ends with the command's exit code.
+ * Runs a command and prints its CPU time by module and program: {@code java build/CpuByPart.java mvn -B verify}. Requires Linux.
+ * Exits with the command's exit code.
  *
- * <p>It looks at all descendants ten times a second, so it misses the last moments of each process. The kernel's sum for the whole command
- * is exact. The difference is printed, too.
+ * <p>Descendant processes are sampled ten times a second, so CPU time after a process's last sample is not attributed. The total
+ * comes from the kernel and is exact.
  */
 public final class CpuByPart {
-  private static final long LOOK_EVERY_MS = 100;
+  private static final long SAMPLE_INTERVAL_MS = 100;
   private static final double TICKS_PER_SECOND = 100;
   private static final Pattern TESTS = Pattern.compile("/([\\w-]+)/target/surefire");
   private static final Pattern MAIN_CLASS = Pattern.compile("\0io\\.ottla\\.([\\w.]+)");
@@ -27,9 +27,9 @@ public final class CpuByPart {
   /** The tests of a module own all processes that they start. Maven owns the others. */
   private record Part(String owner, String program) {}
 
-  private record Use(Part part, double seconds) {}
+  private record Usage(Part part, double seconds) {}
 
-  private final Map<ProcessHandle, Use> uses = new HashMap<>();
+  private final Map<ProcessHandle, Usage> usages = new HashMap<>();
 
   public static void main(String[] command) throws Exception {
     if (command.length == 0) {
@@ -38,30 +38,30 @@ public final class CpuByPart {
     }
     Locale.setDefault(Locale.ROOT);
     long startNanos = System.nanoTime();
-    CpuByPart account = new CpuByPart();
+    CpuByPart profiler = new CpuByPart();
     Process process = new ProcessBuilder(command).inheritIO().start();
-    while (!process.waitFor(LOOK_EVERY_MS, TimeUnit.MILLISECONDS)) {
-      account.look(process.toHandle(), "build");
-      process.descendants().forEach(each -> account.look(each, account.ownerAbove(each)));
+    while (!process.waitFor(SAMPLE_INTERVAL_MS, TimeUnit.MILLISECONDS)) {
+      profiler.sample(process.toHandle(), "build");
+      process.descendants().forEach(each -> profiler.sample(each, profiler.parentOwner(each)));
     }
-    account.print(Duration.ofNanos(System.nanoTime() - startNanos));
+    profiler.print(Duration.ofNanos(System.nanoTime() - startNanos));
     System.exit(process.exitValue());
   }
 
-  private String ownerAbove(ProcessHandle process) {
-    return process.parent().map(uses::get).map(use -> use.part().owner()).orElse("build");
+  private String parentOwner(ProcessHandle process) {
+    return process.parent().map(usages::get).map(usage -> usage.part().owner()).orElse("build");
   }
 
-  /** A process is named anew at each look, as a shell may have become another program. */
-  private void look(ProcessHandle process, String ownerAbove) {
+  /** Classifies the process at every sample, because a shell may have called exec. */
+  private void sample(ProcessHandle process, String parentOwner) {
     String line = read("/proc/" + process.pid() + "/cmdline");
     if (!line.isEmpty()) {
-      Part part = part(line, ownerAbove);
-      process.info().totalCpuDuration().ifPresent(cpu -> uses.put(process, new Use(part, cpu.toMillis() / 1000.0)));
+      Part part = part(line, parentOwner);
+      process.info().totalCpuDuration().ifPresent(cpu -> usages.put(process, new Usage(part, cpu.toMillis() / 1000.0)));
     }
   }
 
-  private static Part part(String line, String ownerAbove) {
+  private static Part part(String line, String parentOwner) {
     Matcher tests = TESTS.matcher(line);
     // Surefire starts its JVM through a shell, which already belongs to the module.
     if (line.contains("surefirebooter") && tests.find()) {
@@ -70,15 +70,15 @@ public final class CpuByPart {
     Matcher main = MAIN_CLASS.matcher(line);
     String file = line.split("\0", 2)[0];
     String program = line.contains("org.codehaus.plexus.classworlds") ? "Maven" : file.substring(file.lastIndexOf('/') + 1);
-    return new Part(ownerAbove, main.find() ? main.group(1) : program);
+    return new Part(parentOwner, main.find() ? main.group(1) : program);
   }
 
-  private void print(Duration took) {
+  private void print(Duration elapsed) {
     Map<Part, Double> seconds = new HashMap<>();
     Map<Part, Integer> counts = new HashMap<>();
-    for (Use use : uses.values()) {
-      seconds.merge(use.part(), use.seconds(), Double::sum);
-      counts.merge(use.part(), 1, Integer::sum);
+    for (Usage usage : usages.values()) {
+      seconds.merge(usage.part(), usage.seconds(), Double::sum);
+      counts.merge(usage.part(), 1, Integer::sum);
     }
     List<Part> large =
         seconds.keySet().stream()
@@ -91,8 +91,8 @@ public final class CpuByPart {
     }
     double all = secondsOfChildren();
     double rest = all - large.stream().mapToDouble(seconds::get).sum();
-    System.out.printf("%6.0f s  parts of less than a second, and the last moments of all processes%n", rest);
-    System.out.printf("%6.0f s  in all, within %d:%02d minutes%n", all, took.toMinutes(), took.toSecondsPart());
+    System.out.printf("%6.0f s  parts of less than a second, and unattributed time%n", rest);
+    System.out.printf("%6.0f s  total, in %d:%02d minutes%n", all, elapsed.toMinutes(), elapsed.toSecondsPart());
   }
 
   /** The fields {@code cutime} and {@code cstime} of proc(5), which are the 16th and 17th. The second may hold spaces. */

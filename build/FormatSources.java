@@ -6,8 +6,8 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
 
 /**
- * Rewrites every Java source below a directory in the project's format; see the {@code format} profile. Passes over files that have
- * not changed since the last time, which a stamp's modification time tells.
+ * Rewrites every Java source below a directory in the project's format; see the {@code format} profile. Skips files that have
+ * not changed since the last run, whose time is recorded by a stamp file.
  */
 public final class FormatSources {
   private FormatSources() {}

@@ -11,12 +11,12 @@
 
   <artifactId>ottla-cli</artifactId>
   <name>Ottla command line</name>
-  <description>Clusters, topics, events, groups and offsets of a running server, from a shell.</description>
+  <description>The command-line client for producing, consuming and administration.</description>
 
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-client</artifactId></dependency>
-    <!-- For the formats of tokens, certificates and backups. -->
+    <!-- For the formats of tokens, certificates and backups, and for the server's options. -->
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-server</artifactId></dependency>
     <dependency><groupId>com.standardwebhooks</groupId><artifactId>standardwebhooks</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
@@ -33,7 +33,7 @@
   <build>
     <finalName>ottla-cli</finalName>
     <plugins>
-      <!-- `./ottla` runs from this jar and target/lib, and takes them for fresh if the jar is younger than every source. -->
+      <!-- Always recreate the jar: `./ottla` compares its modification time with the sources to decide whether to rebuild. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
@@ -56,7 +56,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- Nothing may depend on where it runs: here an I has two small letters, digits are Arabic, and time zones have half hours. -->
+      <!-- Exposes locale dependencies: Turkish case rules, Arabic digits, and a time zone with a half-hour offset. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>

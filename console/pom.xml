@@ -11,11 +11,11 @@
 
   <artifactId>ottla-console</artifactId>
   <name>Ottla console</name>
-  <description>The files of the console in a browser.</description>
+  <description>Static resources of the web console.</description>
 
   <build>
     <plugins>
-      <!-- The page loads the libraries as they are. Each lies beside the page's own files, with its licence. -->
+      <!-- Unpacks the JavaScript libraries and their licences, unmodified, next to the console's files. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>

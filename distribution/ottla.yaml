@@ -1,17 +1,17 @@
-# The settings of an Ottla server, which reads them when it starts.
-# `ottla config --config FILE` checks them and prints all others with their defaults; `ottla serve --help` explains them.
+# Ottla server settings, read at start-up.
+# `ottla config --config FILE` validates this file and prints the effective settings. `ottla serve --help` describes them.
 
 data_dir: /var/lib/ottla/data
 
-# The heap, on which many limits depend.
+# The JVM heap size. Many limits are derived from it.
 #memory: 2GiB
 
-# Kafka's clients use the ports from 9092 on. A secured server sends them to the first name of its certificate.
-# If they reach this machine by another name of the certificate, set it here.
+# Kafka listeners use the ports from 9092 upwards. A secured server advertises the first host name of its certificate. Set this to advertise
+# another name from the certificate.
 #kafka_advertised: events.example.org
 
-# So far, only programs on this machine reach the server, and they may do everything. To let others in, make a certificate and a token
-# as in docs/install.md, and use these settings:
+# By default, the server accepts only local connections, without authentication. To allow remote clients, create a certificate and a token
+# as described in docs/install.md, and uncomment these settings:
 #host: 0.0.0.0
 #port: 8443
 #tokens: /var/lib/ottla/tokens.json

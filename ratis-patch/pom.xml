@@ -10,7 +10,7 @@
   </parent>
 
   <artifactId>ottla-ratis-patch</artifactId>
-  <name>Ottla engine</name>
+  <name>Ottla Ratis patch</name>
   <description>The common classes of Apache Ratis, with a faster checksum and a signal that is never lost.</description>
 
   <dependencies>
@@ -24,7 +24,7 @@
 
   <build>
     <plugins>
-      <!-- All of ratis-common but the two classes that this module replaces. So no class exists twice, and the order of a class path does not matter. -->
+      <!-- Repackages ratis-common without the two replaced classes, so that class path order does not matter. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>

@@ -11,7 +11,7 @@
 
   <artifactId>ottla-server</artifactId>
   <name>Ottla server</name>
-  <description>The server, from the files on disk to HTTP and Kafka's protocol.</description>
+  <description>The server: storage, replication, the HTTP API and the Kafka protocol.</description>
 
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
@@ -20,7 +20,7 @@
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-core</artifactId></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
 
-    <!-- PackageDependenciesTest lists which packages may use each of the following libraries. -->
+    <!-- PackageDependenciesTest restricts which packages may use the following libraries. -->
     <dependency><groupId>com.github.ben-manes.caffeine</groupId><artifactId>caffeine</artifactId></dependency>
     <dependency><groupId>com.bucket4j</groupId><artifactId>bucket4j_jdk17-core</artifactId></dependency>
     <dependency><groupId>com.nimbusds</groupId><artifactId>nimbus-jose-jwt</artifactId></dependency>
@@ -54,7 +54,7 @@
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId></dependency>
     <dependency><groupId>net.logstash.logback</groupId><artifactId>logstash-logback-encoder</artifactId></dependency>
 
-    <!-- The files that GET /console answers. No class names them. -->
+    <!-- Static resources served by GET /console. -->
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-console</artifactId><scope>runtime</scope></dependency>
 
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-testkit</artifactId><scope>test</scope></dependency>
@@ -66,7 +66,7 @@
     <dependency><groupId>net.bytebuddy</groupId><artifactId>byte-buddy-agent</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.networknt</groupId><artifactId>json-schema-validator</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.yaml</groupId><artifactId>snakeyaml</artifactId><scope>test</scope></dependency>
-    <!-- Kafka's own tool judges the segments. It needs nothing of Kafka Connect, which would bring a second web server. -->
+    <!-- Kafka's dump tool verifies the segments. Kafka Connect is excluded because it would add a second web server. -->
     <dependency>
       <groupId>org.apache.kafka</groupId><artifactId>kafka-tools</artifactId><scope>test</scope>
       <exclusions><exclusion><groupId>org.apache.kafka</groupId><artifactId>connect-runtime</artifactId></exclusion></exclusions>
@@ -76,7 +76,7 @@
   <build>
     <finalName>ottla-server</finalName>
     <plugins>
-      <!-- `./ottla` runs from this jar and target/lib, and takes them for fresh if the jar is younger than every source. -->
+      <!-- Always recreate the jar: `./ottla` compares its modification time with the sources to decide whether to rebuild. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
@@ -99,7 +99,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- A server's first steps, so that Java keeps their classes ready: see StartUpTraining. -->
+      <!-- Creates the JVM start-up cache: see StartUpTraining. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
@@ -110,10 +110,10 @@
             <goals><goal>exec</goal></goals>
             <configuration>
               <executable>${java.command}</executable>
-              <!-- The training ends itself after two minutes; this is for a Java that hangs while it writes the cache. -->
+              <!-- Training has its own two-minute timeout. This one covers a JVM that hangs while writing the cache. -->
               <timeout>600000</timeout>
               <successCodes>
-                <!-- Whatever becomes of it: a server starts without a cache, too. -->
+                <!-- Failure is tolerated, because the server also starts without a cache. -->
                 <successCode>0</successCode>
                 <successCode>1</successCode>
                 <successCode>134</successCode>

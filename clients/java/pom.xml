@@ -12,10 +12,10 @@
 
   <artifactId>ottla-client</artifactId>
   <name>Ottla client</name>
-  <description>The Java client for networks that let only HTTP through: a retry-safe producer, consumer groups and administration.</description>
+  <description>The Java client for the HTTP API: an idempotent producer, consumer groups and administration.</description>
 
   <properties>
-    <!-- Programs that use the library may be older than the server. -->
+    <!-- Applications may use an older Java release than the server. -->
     <maven.compiler.release>17</maven.compiler.release>
     <maven.compiler.testRelease>25</maven.compiler.testRelease>
   </properties>

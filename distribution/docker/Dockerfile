@@ -13,12 +13,12 @@ RUN --mount=type=bind,target=/packages \
 
 USER 10001:10001
 WORKDIR /var/lib/ottla
-# Java's start-up caches are made now. They get no machine code, since the image may run on another processor.
+# Create the JVM start-up caches at build time. They contain no machine code, because the image may run on a different CPU.
 ENV CACHE_DIRECTORY=/var/cache/ottla
 RUN export JAVA_TOOL_OPTIONS='-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching' \
   && ottla serve --version && ottla --version \
   && test -s /var/cache/ottla/server-*.aot && test -s /var/cache/ottla/cli-*.aot
-# With this file, a secured server starts, and refuses everybody until the first token is created.
+# An empty token file lets a secured server start. It rejects all clients until the first token is created.
 RUN umask 077 && echo '{"version":1,"tokens":[]}' >tokens.json
 
 VOLUME /var/lib/ottla

@@ -1,9 +1,9 @@
-# One secured server: HTTPS on port 8443, and Kafka's protocol on port 9092. docs/install.md says how to use it.
+# One secured server: HTTPS on port 8443, and the Kafka protocol on port 9092. docs/install.md explains how to use it.
 # PUBLIC_HOST is the name or address by which clients reach this machine.
 name: ottla
 
 services:
-  # Makes the authority once, and a new certificate at each start.
+  # Creates the certificate authority once, and issues a new certificate at each start.
   certs:
     image: ottla
     pull_policy: never
@@ -20,13 +20,13 @@ services:
       test: curl -fsS --cacert /var/lib/ottla-certs/ca.pem https://localhost:$$OTTLA_PORT/health/ready
       interval: 5s
       start_period: 2m
-    # For the usual heap. With OTTLA_MEMORY: one and a half times the heap, and 512 MiB.
+    # Sized for the default heap. If you set OTTLA_MEMORY, allow 1.5 times the heap plus 512 MiB.
     mem_limit: 1280m
     read_only: true
     tmpfs: ["/tmp:exec,mode=1777"]
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]
-    # The server stops within 20 seconds, or ends by itself.
+    # The server exits after 20 seconds even if its graceful shutdown has not finished.
     stop_grace_period: 30s
     restart: unless-stopped
     environment:
@@ -34,7 +34,7 @@ services:
       OTTLA_TOKENS: /var/lib/ottla/tokens.json
       OTTLA_TLS_CERT: /var/lib/ottla-certs/server.pem
       OTTLA_TLS_KEY: /var/lib/ottla-certs/server-key.pem
-      # Kafka's clients are sent here. Since the address has a port, that port serves all brokers.
+      # The address advertised to Kafka clients. Because it includes a port, all brokers share that port.
       OTTLA_KAFKA_ADVERTISED: ${PUBLIC_HOST:-localhost}:9092
     ports: ["8443:8443", "9092:9092"]
     volumes: ["data:/var/lib/ottla", "certs:/var/lib/ottla-certs:ro"]

@@ -2,7 +2,7 @@
 #
 #   GRAFANA_PASSWORD=… docker compose --file compose.yaml --file monitoring.yaml up --detach
 services:
-  # Gives Prometheus its token and the authority's certificate, once.
+  # Gives Prometheus its token and the CA certificate, once.
   prometheus-access:
     image: ottla
     pull_policy: never

@@ -1,4 +1,4 @@
-# Three secured nodes: HTTPS on the ports 8443 to 8445, and Kafka's protocol on 9092 to 9094. docs/install.md says how to use them.
+# Three secured nodes: HTTPS on the ports 8443 to 8445, and the Kafka protocol on 9092 to 9094. docs/install.md explains how to use them.
 # PUBLIC_HOST is the name or address by which clients reach this machine.
 # The nodes share one machine. They survive the loss of a container, not of that machine or its disk.
 name: ottla-nodes
@@ -13,13 +13,13 @@ x-node: &node
     test: curl -fsS --cacert /var/lib/ottla-certs/ca.pem https://localhost:$$OTTLA_PORT/health/ready
     interval: 5s
     start_period: 2m
-  # For the usual heap. With OTTLA_MEMORY: one and a half times the heap, and 512 MiB.
+  # Sized for the default heap. If you set OTTLA_MEMORY, allow 1.5 times the heap plus 512 MiB.
   mem_limit: 1280m
   read_only: true
   tmpfs: ["/tmp:exec,mode=1777"]
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
-  # The server stops within 20 seconds, or ends by itself.
+  # The server exits after 20 seconds even if its graceful shutdown has not finished.
   stop_grace_period: 30s
   restart: unless-stopped
 
@@ -29,11 +29,11 @@ x-settings: &settings
   OTTLA_TLS_KEY: /var/lib/ottla-certs/server-key.pem
   OTTLA_JOIN: ottla-1:9091,ottla-2:9091,ottla-3:9091
   OTTLA_PEER_TLS: /var/lib/ottla-certs/peers
-  # Kafka's clients are sent to this host. Node 1 listens on port 9092, and the others on the next ports.
+  # The host advertised to Kafka clients. Node 1 listens on port 9092, and the others on the next ports.
   OTTLA_KAFKA_ADVERTISED: ${PUBLIC_HOST:-localhost}
 
 services:
-  # Makes the authorities once, and new certificates at each start. The nodes know each other by an authority of their own.
+  # Creates the certificate authorities once, and issues new certificates at each start. Inter-node TLS uses a separate CA.
   certs:
     image: ottla
     pull_policy: never

@@ -1,5 +1,5 @@
-# One secured server. docs/install.md says how to make the ConfigMap and the Secret that it needs.
-# Clients reach it on any machine of Kubernetes: by HTTPS on port 30443, and by Kafka's protocol on port 30092.
+# One secured server. docs/install.md explains how to create the ConfigMap and the Secret that it needs.
+# Clients reach it on any Kubernetes node: by HTTPS on port 30443, and by the Kafka protocol on port 30092.
 apiVersion: v1
 kind: Service
 metadata: {name: ottla, namespace: ottla}
@@ -30,7 +30,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
       initContainers:
-        # A new volume gets the image's empty file of tokens.
+        # Initializes a new volume with the image's empty token file.
         - name: tokens
           image: ottla
           imagePullPolicy: IfNotPresent
@@ -51,7 +51,7 @@ spec:
                 configMapKeyRef: {name: ottla, key: public-host}
             - {name: OTTLA_PORT, value: "30443"}
             - {name: OTTLA_KAFKA_PORT, value: "30092"}
-            # Kafka's clients are sent here. Since the address has a port, that port serves all brokers.
+            # The address advertised to Kafka clients. Because it includes a port, all brokers share that port.
             - {name: OTTLA_KAFKA_ADVERTISED, value: "$(PUBLIC_HOST):30092"}
             - {name: OTTLA_TOKENS, value: /var/lib/ottla/tokens.json}
             - {name: OTTLA_TLS_CERT, value: /etc/ottla/tls/tls.crt}
@@ -67,7 +67,7 @@ spec:
           readinessProbe:
             httpGet: {scheme: HTTPS, port: 30443, path: /health/ready}
             timeoutSeconds: 5
-          # For the usual heap. With OTTLA_MEMORY: one and a half times the heap, and 512 MiB.
+          # Sized for the default heap. If you set OTTLA_MEMORY, allow 1.5 times the heap plus 512 MiB.
           resources:
             requests: {cpu: 500m, memory: 1280Mi}
             limits: {memory: 1280Mi}

@@ -1,5 +1,5 @@
-# Three secured nodes, each on another machine. docs/install.md says how to make the ConfigMap and the Secrets that they need.
-# Clients reach them on any machine of Kubernetes: by HTTPS on port 30443, and by Kafka's protocol on the ports 30092 to 30094.
+# Three secured nodes, on separate machines. docs/install.md explains how to create the ConfigMap and the Secrets that they need.
+# Clients reach them on any Kubernetes node: by HTTPS on port 30443, and by the Kafka protocol on the ports 30092 to 30094.
 apiVersion: v1
 kind: Service
 metadata: {name: ottla, namespace: ottla}
@@ -9,7 +9,7 @@ spec:
   ports:
     - {name: https, port: 30443, nodePort: 30443}
 ---
-# Kafka's clients choose their broker, so each pod has a Service of its own.
+# Kafka clients connect to specific brokers, so each pod has its own Service.
 apiVersion: v1
 kind: Service
 metadata: {name: kafka-0, namespace: ottla}
@@ -65,7 +65,7 @@ metadata: {name: ottla, namespace: ottla}
 spec:
   replicas: 3
   serviceName: peers
-  # No node becomes ready alone.
+  # Readiness requires a quorum, so the pods must start in parallel.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {app: ottla}
@@ -87,7 +87,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
       initContainers:
-        # A new volume gets the image's empty file of tokens.
+        # Initializes a new volume with the image's empty token file.
         - name: tokens
           image: ottla
           imagePullPolicy: IfNotPresent
@@ -111,7 +111,7 @@ spec:
                 fieldRef: {fieldPath: metadata.name}
             - {name: OTTLA_PORT, value: "30443"}
             - {name: OTTLA_KAFKA_PORT, value: "30092"}
-            # Kafka's clients are sent to this host. The first pod listens on the port above, and the others on the next ports.
+            # The host advertised to Kafka clients. The first pod listens on the port above, and the others on the next ports.
             - {name: OTTLA_KAFKA_ADVERTISED, value: "$(PUBLIC_HOST)"}
             - {name: OTTLA_TOKENS, value: /var/lib/ottla/tokens.json}
             - {name: OTTLA_TLS_CERT, value: /etc/ottla/tls/tls.crt}
@@ -120,7 +120,7 @@ spec:
             - {name: OTTLA_PEER, value: "$(POD).$(PEERS)"}
             - {name: OTTLA_JOIN, value: "ottla-0.$(PEERS),ottla-1.$(PEERS),ottla-2.$(PEERS)"}
             - {name: OTTLA_PEER_TLS, value: /etc/ottla/peers}
-            # A pod comes back with another address, and Java would remember the former one for 30 seconds.
+            # A restarted pod gets a new IP address, and the JVM caches DNS results for 30 seconds by default.
             - {name: OTTLA_JAVA_OPTS, value: -Dsun.net.inetaddr.ttl=1}
           startupProbe:
             httpGet: &live {scheme: HTTPS, port: 30443, path: /health/live}
@@ -130,11 +130,11 @@ spec:
           livenessProbe:
             httpGet: *live
             timeoutSeconds: 10
-          # A node is ready when it has all data. Only then does a rolling update stop the next one.
+          # A node is ready when its replicas are in sync. Only then does a rolling update stop the next one.
           readinessProbe:
             httpGet: {scheme: HTTPS, port: 30443, path: "/health/ready?scope=node"}
             timeoutSeconds: 5
-          # For the usual heap. With OTTLA_MEMORY: one and a half times the heap, and 512 MiB.
+          # Sized for the default heap. If you set OTTLA_MEMORY, allow 1.5 times the heap plus 512 MiB.
           resources:
             requests: {cpu: 500m, memory: 1280Mi}
             limits: {memory: 1280Mi}

@@ -12,7 +12,7 @@
 
   <artifactId>ottla-architecture</artifactId>
   <name>Ottla architecture tests</name>
-  <description>CONTRIBUTING's rules about the tree, as tests.</description>
+  <description>Static checks of the source tree: package dependencies, formatting, documents and the console's types.</description>
 
   <dependencies>
     <dependency><groupId>com.google.googlejavaformat</groupId><artifactId>google-java-format</artifactId><scope>test</scope></dependency>
@@ -38,7 +38,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- What the formatter needs of the compiler, as the `format` profile. -->
+          <!-- The formatter uses compiler internals, as in the `format` profile. -->
           <argLine>
             --add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED
             --add-exports=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED
@@ -48,7 +48,7 @@
             --add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED
             ${test.jvm.flags}
           </argLine>
-          <!-- No code of Ottla's runs here. The compiler's and the formatter's own assertions only cost time. -->
+          <!-- No production code runs here, and assertions slow down the compiler and the formatter. -->
           <enableAssertions>false</enableAssertions>
           <systemPropertyVariables>
             <ottla.root>${project.basedir}/../..</ottla.root>

@@ -1,4 +1,4 @@
-# Functions for the scripts here that measure a server of their own.
+# Shared functions for the benchmark scripts that start their own server.
 
 # start_server CHECKOUT: starts a server with a cluster of three brokers, which ends with the script. Sets `work`, `server` and `url`.
 start_server() {

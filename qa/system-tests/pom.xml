@@ -11,8 +11,8 @@
   </parent>
 
   <artifactId>ottla-system-tests</artifactId>
-  <name>Ottla tests</name>
-  <description>The packaged server as a process, tried from outside: by curl, a browser, the client library, Kafka's clients and kills.</description>
+  <name>Ottla system tests</name>
+  <description>Black-box tests of the packaged server with curl, a browser, the Java client, Kafka clients and process kills.</description>
 
   <dependencies>
     <!-- The server that the tests start as a process of its own. -->
@@ -24,7 +24,7 @@
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
-    <!-- The browser's driver has 200 MB. Only the profile `browser` has it. -->
+    <!-- The browser driver is 200 MB, so only the `browser` profile includes it. -->
     <dependency>
       <groupId>com.microsoft.playwright</groupId><artifactId>playwright</artifactId><scope>test</scope>
       <exclusions><exclusion><groupId>com.microsoft.playwright</groupId><artifactId>driver-bundle</artifactId></exclusion></exclusions>
@@ -56,7 +56,7 @@
             <ottla.server.target>${project.basedir}/../../server/target</ottla.server.target>
           </systemPropertyVariables>
           <excludes combine.children="append">
-            <!-- These need other people's programs: `.ci/console` and `.ci/clients` install them, and run the tests. -->
+            <!-- These need third-party programs: `.ci/console` and `.ci/clients` install them, and run the tests. -->
             <exclude>io/ottla/browser/**, io/ottla/compatibility/**</exclude>
           </excludes>
         </configuration>

@@ -12,7 +12,7 @@
 
   <artifactId>ottla-testkit</artifactId>
   <name>Ottla testkit</name>
-  <description>A server as a process of its own, and a plain HTTP client to talk to it: no code of the server's.</description>
+  <description>Test fixtures, including server processes and a plain HTTP client. Independent of the server's code.</description>
 
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>

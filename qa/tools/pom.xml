@@ -11,14 +11,14 @@
   </parent>
 
   <artifactId>ottla-tools</artifactId>
-  <name>Ottla trial</name>
-  <description>The programs that try a server from outside: the demo, the benchmarks and torture.</description>
+  <name>Ottla tools</name>
+  <description>The demo, the benchmarks, and the fault injection tool (torture).</description>
 
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-testkit</artifactId></dependency>
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-client</artifactId></dependency>
-    <!-- These programs start it as a process of its own. Of its classes they use only those for certificates and files. -->
+    <!-- The tools run the server as a separate process. They import only its security and disk classes. -->
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-server</artifactId></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
@@ -28,7 +28,7 @@
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
-    <!-- These put bugs into a server, so that torture's checker can be tried. -->
+    <!-- These inject seeded bugs into a server, to test the checker of torture. -->
     <dependency><groupId>net.bytebuddy</groupId><artifactId>byte-buddy</artifactId><scope>test</scope></dependency>
     <dependency><groupId>net.bytebuddy</groupId><artifactId>byte-buddy-agent</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-engine</artifactId><scope>test</scope></dependency>
@@ -38,7 +38,7 @@
   <build>
     <finalName>ottla-tools</finalName>
     <plugins>
-      <!-- `./ottla` runs from this jar and target/lib, and takes them for fresh if the jar is younger than every source. -->
+      <!-- Always recreate the jar: `./ottla` compares its modification time with the sources to decide whether to rebuild. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>

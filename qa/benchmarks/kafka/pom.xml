@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Names the jars of a Kafka release, server and tools: `qa/benchmarks/race` and the tests in `compatibility` run them as processes. No module
-     of Ottla's needs them. `-Dkafka.version=4.3.1` names those of another release. -->
+<!-- Resolves the broker and tool jars of a Kafka release for `qa/benchmarks/race` and the compatibility tests. No Ottla module depends on
+     them. `-Dkafka.version=4.3.1` selects another release. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">

@@ -13,10 +13,9 @@ import org.apache.kafka.streams.kstream.Produced;
 import org.apache.kafka.streams.kstream.TimeWindows;
 
 /**
- * Counts the words of the topic {@code text} with Kafka Streams: in all into {@code counts}, and by
- * the day into {@code counts-by-day}. The arguments are the brokers and a directory for the state.
- * A third one is the processing guarantee.
- * Ends when its input does.
+ * Counts the words of the topic {@code text} with Kafka Streams: totals go to {@code counts}, and
+ * daily counts to {@code counts-by-day}. The arguments are the bootstrap servers, the state
+ * directory and, optionally, the processing guarantee. Exits when standard input is closed.
  */
 public final class WordCount {
   private WordCount() {}
@@ -59,7 +58,7 @@ public final class WordCount {
     try (KafkaStreams streams = new KafkaStreams(builder.build(), settings)) {
       streams.start();
       while (System.in.read() >= 0) {
-        // The test says nothing, and closes the input in the end.
+        // The test closes standard input to stop the application.
       }
     }
   }

@@ -1,10 +1,10 @@
 """kafka-python, the client in pure Python.
 
 produce SERVERS TOPIC COUNT          sends COUNT records with keys and headers
-consume SERVERS TOPIC GROUP          reads what the group has not committed, and commits it
+consume SERVERS TOPIC GROUP          reads from the group's committed offsets to the end, and commits
 read    SERVERS TOPICS SETTINGS      prints topic, partition, offset and value of all records; SETTINGS is Python
-follow  SERVERS TOPIC GROUP          prints the values of its share of the topic until it is ended
-late    SERVERS TOPIC GROUP          reads one record, and commits when it is given a line; prints why it could not
+follow  SERVERS TOPIC GROUP          prints the values of its assigned partitions until it is killed
+late    SERVERS TOPIC GROUP          reads one record, and commits after a line on standard input; prints any commit error
 """
 import sys
 
@@ -43,7 +43,7 @@ def consume(servers, topic, group):
 
 
 def read(servers, topics, settings):
-    drain(member(servers, topics, "kafka-python", enable_auto_commit=False, **eval(f"dict({settings})")), show_places)
+    drain(member(servers, topics, "kafka-python", enable_auto_commit=False, **eval(f"dict({settings})")), show_positions)
 
 
 def drain(consumer, show):
@@ -69,8 +69,8 @@ def late(servers, topic, group):
     sys.stdin.readline()
     try:
         consumer.commit()
-    except KafkaError as refused:
-        print(type(refused).__name__, flush=True)
+    except KafkaError as error:
+        print(type(error).__name__, flush=True)
 
 
 def show(batches):
@@ -79,7 +79,7 @@ def show(batches):
             print(message.key.decode(), message.value.decode(), dict(message.headers)["h"].decode())
 
 
-def show_places(batches):
+def show_positions(batches):
     for messages in batches.values():
         for message in messages:
             print(message.topic, message.partition, message.offset, (message.value or b"").decode())

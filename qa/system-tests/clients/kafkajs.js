@@ -1,7 +1,7 @@
 // kafkajs.
 //
 // produce SERVERS TOPIC COUNT          sends COUNT records with keys and headers
-// consume SERVERS TOPIC GROUP          reads what the group has not committed, and commits it
+// consume SERVERS TOPIC GROUP          reads from the group's committed offsets to the end, and commits
 // read SERVERS TOPICS SETTINGS         prints topic, partition, offset and value of all records; SETTINGS is JavaScript
 // lag SERVERS TOPIC GROUP              commits offset 3 of partition 0, and deletes its records before offset 6
 // rewind SERVERS TOPIC GROUP           resets the group to the earliest offsets
@@ -62,9 +62,9 @@ async function read () {
     consumer.run({
       autoCommit: false, // each commit would be another record of __consumer_offsets
       eachMessage: async ({ topic, partition, message }) => {
-        const place = `${topic} ${partition} ${message.offset}`
-        console.log(`${place} ${message.value}`)
-        missing.delete(place)
+        const position = `${topic} ${partition} ${message.offset}`
+        console.log(`${position} ${message.value}`)
+        missing.delete(position)
         if (missing.size === 0) resolve()
       }
     }).catch(reject)

@@ -1,9 +1,9 @@
 """librdkafka by its Python binding.
 
 produce SERVERS TOPIC COUNT          sends COUNT records with keys and headers
-consume SERVERS TOPIC GROUP          reads what the group has not committed, and commits it
+consume SERVERS TOPIC GROUP          reads from the group's committed offsets to the end, and commits
 read    SERVERS TOPICS SETTINGS      prints topic, partition, offset and value of all records; SETTINGS is Python
-number  SERVERS TOPIC                sends 0, 1, 2... to partition 0 until standard input ends; says how many are acknowledged
+number  SERVERS TOPIC                sends 0, 1, 2... to partition 0 until standard input ends; prints how many are acknowledged
 topics  SERVERS                      prints each topic with the number of its partitions
 transact SERVERS                     commits 1 and 3 to the topic "transacted" with offsets, and aborts 2 and 4
 """
@@ -55,7 +55,7 @@ def drain(servers, topics, group, settings):
     while not ended or len(ended) < len(consumer.assignment()):
         message = consumer.poll(30)
         if message is None:
-            raise SystemExit("nothing came for 30 seconds")
+            raise SystemExit("no record received for 30 seconds")
         if message.error() is None:
             yield message
         elif message.error().code() == KafkaError._PARTITION_EOF:
@@ -81,9 +81,9 @@ def number(servers, topic):
     threading.Thread(target=lambda: (sys.stdin.read(), stopping.set()), daemon=True).start()
     sent = 0
     acked = 0
-    told = time.monotonic()
+    reported_at = time.monotonic()
 
-    def answered(error, _):
+    def on_delivery(error, _):
         nonlocal acked
         if error is not None:
             fatal.append(error)
@@ -91,11 +91,11 @@ def number(servers, topic):
 
     while not stopping.is_set() and not fatal:
         if sent - acked < 2000:
-            producer.produce(topic, str(sent), partition=0, on_delivery=answered)
+            producer.produce(topic, str(sent), partition=0, on_delivery=on_delivery)
             sent += 1
         producer.poll(0 if sent % 20 else 0.001)
-        if time.monotonic() - told > 0.05:
-            told = time.monotonic()
+        if time.monotonic() - reported_at > 0.05:
+            reported_at = time.monotonic()
             print(f"acked {acked}", flush=True)
     producer.flush()
     if fatal:

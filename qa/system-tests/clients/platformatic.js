@@ -1,11 +1,11 @@
 // @platformatic/kafka.
 //
 // produce SERVERS TOPIC COUNT          sends COUNT records with keys and headers
-// consume SERVERS TOPIC GROUP          reads what the group has not committed, and commits it
+// consume SERVERS TOPIC GROUP          reads from the group's committed offsets to the end, and commits
 const { Admin, Consumer, Producer, stringDeserializers, stringSerializers } = require('@platformatic/kafka')
 
 const [action, servers, topic, last] = process.argv.slice(2)
-const client = { clientId: 'judge', bootstrapBrokers: servers.split(',') }
+const client = { clientId: 'reference-client', bootstrapBrokers: servers.split(',') }
 
 async function produce () {
   const producer = new Producer({ ...client, serializers: stringSerializers, idempotent: true })

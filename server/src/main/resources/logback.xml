@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- What the server says goes to standard error: state changes of its own, and of the libraries only what someone may act on.
-     This holds until the settings are read: `Logging` then sets levels and forms. -->
+<!-- Logs to standard error: Ottla at INFO, libraries at WARN. `Logging` applies the configured levels and format once the settings have
+     been read. -->
 <configuration>
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
 
@@ -11,8 +11,8 @@
     </encoder>
   </appender>
 
-  <!-- With a full disk a journal says of each entry that waits that it was not written: a line for each is enough. Why is told once,
-       with its trace, by the broker that fails for it. -->
+  <!-- On a full disk, Ratis logs an error for every pending journal entry, so these lines omit the stack trace. The failing broker logs the
+       cause once, with its trace. -->
   <appender name="STDERR_WITHOUT_TRACES" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
     <encoder>
@@ -23,7 +23,7 @@
   <logger name="org.apache.ratis.server.raftlog" additivity="false">
     <appender-ref ref="STDERR_WITHOUT_TRACES"/>
   </logger>
-  <!-- Requests; the setting log.access turns it on. -->
+  <!-- The access log, enabled by the setting log.access. -->
   <logger name="access" level="OFF"/>
   <logger name="io.ottla" level="INFO"/>
   <root level="WARN">

@@ -2,7 +2,7 @@
   <appender name="console" class="ch.qos.logback.core.ConsoleAppender">
     <encoder><pattern>%d{HH:mm:ss.SSS} %-5level %logger{20} %msg%n</pattern></encoder>
   </appender>
-  <!-- These tests break brokers on purpose; what matters is asserted. -->
+  <!-- The tests inject failures, so the resulting log output is off by default. -->
   <logger name="org.apache.ratis" level="${ottla.log:-OFF}"/>
   <logger name="io.ottla" level="${ottla.log:-OFF}"/>
   <logger name="org.apache.kafka" level="${ottla.log:-OFF}"/>
