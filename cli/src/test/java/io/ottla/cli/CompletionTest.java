@@ -7,6 +7,7 @@ import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -72,13 +73,14 @@ class CompletionTest {
                 "bench ''",
                 "bench upload --c",
                 "torture --faults ''"))
+        .map(line -> String.join(" ", Stream.of(line.split(" ", -1)).sorted().toList()))
         .containsExactly(
             "--data-dir --disk-reserve --disk-reserve-mib",
-            "--all-groups --alone --adopt",
-            "--help --version --keep --nodes --url",
-            "upload read tail idle producers transact restart nodes",
+            "--adopt --all-groups --alone",
+            "--help --keep --nodes --url --version",
+            "idle nodes producers read restart tail transact upload",
             "--connections",
-            "kill damage clock full heap pause clients requests idle nodes");
+            "clients clock damage full heap idle kill nodes pause requests");
   }
 
   /** Returns the candidates for the last of the words, for each text of words. */

@@ -17,7 +17,7 @@ import picocli.CommandLine;
 /** Checks that the launcher and the man page agree with the picocli command tree. */
 class ProgramsTest {
   private static final Pattern LAUNCHED = Pattern.compile("(?m)^  (\\w+)\\)[^;]*? run (\\S+Main) ");
-  private static final Pattern MAN_ENTRY = Pattern.compile("(?m)^\\.TP\\n\\.B ([a-z][a-z |]*)$");
+  private static final Pattern MAN_ENTRY = Pattern.compile("(?m)^\\.TP\\n\\.B ([a-z][a-z |-]*)$");
 
   @Test
   void launcherStartsTheProgramsThatHelpLists() throws IOException {

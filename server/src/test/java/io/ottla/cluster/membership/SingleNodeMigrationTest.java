@@ -10,12 +10,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * A server with clusters becomes one of three nodes. Steps come in any order, nodes hear each other
  * late and lose their power, and the server is started alone again meanwhile.
  */
+@Tag("slow")
 class SingleNodeMigrationTest {
   private static final List<String> JOIN = List.of("10.0.0.1:9", "10.0.0.2:9", "10.0.0.3:9");
 

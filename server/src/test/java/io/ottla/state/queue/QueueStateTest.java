@@ -82,7 +82,7 @@ class QueueStateTest {
           progress     ~ next < endOffset && ~ next + 1 < endOffset &&
           bounds       ~ leased.events() + waiting.events()) ~ leased.events())
           replicas     ~ state.failuresInARow = in.readLong(); ~ in.readLong();
-          order        ~ leased.from(0), waiting.from(0) ~ leased.from(0)
+          order        ~ waiting.from(0), ~ leased.from(0),
           """)
   void theModelConvictsASeededBug(
       String invariant, String right, String wrong, @TempDir Path directory) throws Exception {
