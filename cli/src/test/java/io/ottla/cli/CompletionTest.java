@@ -76,7 +76,7 @@ class CompletionTest {
         .map(line -> String.join(" ", Stream.of(line.split(" ", -1)).sorted().toList()))
         .containsExactly(
             "--data-dir --disk-reserve --disk-reserve-mib",
-            "--adopt --all-groups --alone",
+            "--adopt --all-groups",
             "--help --keep --nodes --url --version",
             "idle nodes producers read restart tail transact upload",
             "--connections",
