@@ -269,13 +269,15 @@ final class Wiring {
               new SharedTokens.TokenExchange() {
                 @Override
                 public Optional<String> shared() {
-                  return nodes.isWhole() ? Optional.of(nodes.view().tokens()) : Optional.empty();
+                  return nodes.quorum().isWhole()
+                      ? Optional.of(nodes.quorum().view().tokens())
+                      : Optional.empty();
                 }
 
                 @Override
                 public void share(String before, String after)
                     throws IOException, InterruptedException {
-                  nodes.shareTokens(before, after);
+                  nodes.controller().shareTokens(before, after);
                   nodes.others().askAll(new SharedTokens.TakeTokens());
                 }
               });
@@ -284,7 +286,7 @@ final class Wiring {
           .answer(
               SharedTokens.TakeTokens.class,
               _ -> {
-                var _ = nodes.provesView();
+                var _ = nodes.quorum().provesView();
                 sharing.stepNow();
                 return new Obeyed();
               });
@@ -317,7 +319,7 @@ final class Wiring {
    * Answers the requests in flight first. Then hands leadership over and forces all data to disk.
    */
   void close() throws IOException {
-    useCases.nodes().ifPresent(Nodes::stepDown);
+    useCases.nodes().ifPresent(local -> local.quorum().stepDown());
     deployment.endWaits();
     http.stop();
     kafka.close();

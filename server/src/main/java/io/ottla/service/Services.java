@@ -136,7 +136,7 @@ public final class Services implements AutoCloseable {
     activity =
         new ActivityRecorder(
             deployment,
-            () -> deployment.nodes().map(Nodes::isLeading).orElse(true),
+            () -> deployment.nodes().map(local -> local.quorum().isLeading()).orElse(true),
             produce.counts().traffic(),
             batches.traffic(),
             new ActivityRecorder.Clocks(System::nanoTime, clock));

@@ -3,11 +3,12 @@ package io.ottla.cluster.forwarding;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.membership.BrokersStatus;
 import io.ottla.cluster.membership.BrokersStatus.ClusterWord;
-import io.ottla.cluster.membership.Nodes;
+import io.ottla.cluster.membership.PeerTransport;
 import io.ottla.platform.concurrent.Loop;
 import io.ottla.platform.concurrent.ReadBarrier;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.replica.LocalReplicationGroup;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.partition.PartitionReader;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClusterLeaders implements AutoCloseable {
   private final ServingCluster cluster;
-  private final Nodes nodes;
+  private final PeerTransport transport;
   private final ClusterNetwork network;
   private final IntFunction<Optional<PartitionReader>> followers;
   private final List<ForwardingReplicationGroup> groups = new CopyOnWriteArrayList<>();
@@ -53,12 +54,12 @@ public final class ClusterLeaders implements AutoCloseable {
   public ClusterLeaders(
       ServingCluster cluster,
       ClusterNetwork network,
-      Nodes nodes,
+      PeerTransport transport,
       Consumer<ClusterView> publish,
       IntFunction<Optional<PartitionReader>> followers,
       Runnable onCurrent) {
     this.cluster = cluster;
-    this.nodes = nodes;
+    this.transport = transport;
     this.onCurrent = onCurrent;
     this.network = network;
     this.followers = followers;
@@ -68,9 +69,14 @@ public final class ClusterLeaders implements AutoCloseable {
 
   /** Adds the next group of the network. One thread at a time. */
   public void add(GroupSpec spec) {
+    var local = network.ledGroup(spec.number());
     var group =
         new ForwardingReplicationGroup(
-            network.ledGroup(spec.number()), nodes, "leader/" + spec.id());
+            local,
+            (sinceNanos, timeout) ->
+                LocalReplicationGroup.proveLeaders(List.of(local), sinceNanos, timeout),
+            transport,
+            "leader/" + spec.id());
     groups.add(group);
     if (spec.number() > 0) {
       dataGroups.add(new RemoteDataGroup(group, cluster, () -> followers.apply(spec.number())));
@@ -85,10 +91,11 @@ public final class ClusterLeaders implements AutoCloseable {
     endings.add(dataGroup(dataGroup).serve());
   }
 
-  public void start() {
+  /** Starts serving other nodes, given the current status of each. */
+  public void start(Map<Integer, BrokersStatus> statuses) {
     endings.add(groups.getFirst().serve(feed));
     dataGroups.forEach(group -> endings.add(group.serve()));
-    hear(nodes.brokersWords());
+    hear(statuses);
     Loop.on(
             Thread.ofVirtual(),
             "metadata-feed-" + cluster.name(),
@@ -115,7 +122,7 @@ public final class ClusterLeaders implements AutoCloseable {
     words.forEach(
         (node, word) ->
             word.cluster(cluster.id())
-                .filter(_ -> node != nodes.id() && !closed)
+                .filter(_ -> node != transport.id() && !closed)
                 .ifPresent(one -> others.put(node, one)));
     groups.forEach(group -> group.hear(others));
   }

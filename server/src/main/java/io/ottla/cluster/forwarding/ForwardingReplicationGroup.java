@@ -2,11 +2,10 @@ package io.ottla.cluster.forwarding;
 
 import io.ottla.cluster.membership.BrokersStatus.ClusterWord;
 import io.ottla.cluster.membership.BrokersStatus.LeadWord;
-import io.ottla.cluster.membership.Nodes;
+import io.ottla.cluster.membership.PeerTransport;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
-import io.ottla.replication.replica.LocalReplicationGroup;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -24,8 +23,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Always true: once this node knows the leader of a term, it uses no leader of an earlier one.
  */
 public final class ForwardingReplicationGroup implements ReplicationGroup {
-  private final LocalReplicationGroup local;
-  private final Nodes nodes;
+  private final ReplicationGroup local;
+  private final LeadershipCheck check;
+  private final PeerTransport transport;
   private final String service;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private final AtomicLong highestTerm = new AtomicLong();
@@ -39,9 +39,21 @@ public final class ForwardingReplicationGroup implements ReplicationGroup {
   /** What that leader's node says now; empty if it is silent, or leads no longer. */
   private volatile Optional<LeadWord> said = Optional.empty();
 
-  ForwardingReplicationGroup(LocalReplicationGroup local, Nodes nodes, String service) {
+  /** Confirms the leadership of the local replica with a quorum. */
+  @FunctionalInterface
+  interface LeadershipCheck {
+    /**
+     * Returns false if the local leader was neither confirmed since {@code sinceNanos} nor deposed
+     * within the timeout. A negative timeout starts the check without waiting.
+     */
+    boolean await(long sinceNanos, Duration timeout) throws InterruptedException;
+  }
+
+  ForwardingReplicationGroup(
+      ReplicationGroup local, LeadershipCheck check, PeerTransport transport, String service) {
     this.local = local;
-    this.nodes = nodes;
+    this.check = check;
+    this.transport = transport;
     this.service = service;
     local.onLeadershipChange(this::changedHere);
   }
@@ -70,7 +82,7 @@ public final class ForwardingReplicationGroup implements ReplicationGroup {
               new LeaderClient(
                   node,
                   new Leadership(lead.broker(), lead.term()),
-                  () -> nodes.open(node, service));
+                  () -> transport.open(node, service));
           highestTerm.accumulateAndGet(lead.term(), Math::max);
           Optional.ofNullable(former).ifPresent(LeaderClient::end);
         }
@@ -106,7 +118,7 @@ public final class ForwardingReplicationGroup implements ReplicationGroup {
 
   public OptionalInt leadingNode() {
     return ledHere().isPresent()
-        ? OptionalInt.of(nodes.id())
+        ? OptionalInt.of(transport.id())
         : line().stream().mapToInt(LeaderClient::node).findAny();
   }
 
@@ -123,8 +135,7 @@ public final class ForwardingReplicationGroup implements ReplicationGroup {
     Optional<Leadership> before = ledHere();
     try {
       return before.isPresent()
-          && LocalReplicationGroup.proveLeaders(
-              List.of(local), sinceNanos, waits ? LeaderRpc.WAIT : Duration.ofNanos(-1))
+          && check.await(sinceNanos, waits ? LeaderRpc.WAIT : Duration.ofNanos(-1))
           && before.equals(ledHere());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -158,7 +169,7 @@ public final class ForwardingReplicationGroup implements ReplicationGroup {
 
   /** Answers the calls of other nodes, until the result is run. */
   Runnable serve(LeaderService answers) {
-    Runnable withdraw = nodes.offer(service, answers);
+    Runnable withdraw = transport.offer(service, answers);
     return () -> {
       withdraw.run();
       said = Optional.empty();

@@ -1,5 +1,6 @@
 package io.ottla.cluster.membership;
 
+import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.identity.NodeFiles;
 import io.ottla.cluster.directory.layout.ClusterLayout;
@@ -22,6 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -33,13 +35,15 @@ import org.slf4j.LoggerFactory;
  * This node's part in what the nodes agree on: its vote if it has one, its view, and its commands.
  * Thread-safe; one thread of its own follows the view.
  */
-final class ControllerQuorum implements AutoCloseable {
+public final class ControllerQuorum {
   private static final Logger LOG = LoggerFactory.getLogger(ControllerQuorum.class);
   private static final Duration SUBMIT_LIMIT = Duration.ofSeconds(10);
   private static final Duration IDLE = Duration.ofMillis(250);
   private static final long PAUSE_MILLIS = 50;
 
-  private final Nodes nodes;
+  private final Membership members;
+  private final Runnable publishStatus;
+  private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private final NodeConfig config;
   private final NodeRpc calls;
   private final WakeupSignal nudge = new WakeupSignal(IdleTracker.CONSTANT);
@@ -55,15 +59,21 @@ final class ControllerQuorum implements AutoCloseable {
   private volatile boolean hasCaughtUp;
   private volatile boolean closed;
 
-  ControllerQuorum(Nodes nodes, NodeConfig config, NodeFiles files, NodeRpc calls)
+  ControllerQuorum(
+      Membership members,
+      NodeConfig config,
+      NodeFiles files,
+      NodeRpc calls,
+      PeerQueries peers,
+      Runnable publishStatus)
       throws IOException {
-    this.nodes = nodes;
+    this.members = members;
+    this.publishStatus = publishStatus;
     this.config = config;
     this.calls = calls;
-    this.group = new DeploymentGroup(nodes.file(), nudge::give);
-    this.agreed =
-        new DeploymentViewCache(files, nodes.deploymentId(), group, nodes.others(), nudge::give);
-    this.links = nodes.connect(group.network());
+    this.group = new DeploymentGroup(members.file(), nudge::give);
+    this.agreed = new DeploymentViewCache(files, members.deploymentId(), group, peers, nudge::give);
+    this.links = members.connect(group.network());
   }
 
   void start() throws IOException {
@@ -74,11 +84,32 @@ final class ControllerQuorum implements AutoCloseable {
     Loop.on(Thread.ofPlatform().daemon(), "agreed-view", this::turn).start();
   }
 
-  DeploymentGroup group() {
-    return group;
+  /** Calls the listener after each change of the leading node or of the clusters. */
+  public void onChange(Runnable listener) {
+    listeners.add(listener);
   }
 
-  DeploymentView view() {
+  /** Returns whether this node leads the deployment, as far as it knows. Never blocks. */
+  public boolean isLeading() {
+    return group.isLeading();
+  }
+
+  /**
+   * Waits until it is proven that this node led the deployment at the time of this call.
+   *
+   * @return false if that could not be proven in time
+   */
+  public boolean stillLeads(Duration longest) throws InterruptedException {
+    return group.stillLeads(longest);
+  }
+
+  /** Hands the leadership of the deployment to another node, if there is one. */
+  public void stepDown() {
+    group.handOver();
+  }
+
+  /** The clusters of the deployment, as far as this node knows. */
+  public DeploymentView view() {
     return agreed.view();
   }
 
@@ -95,8 +126,8 @@ final class ControllerQuorum implements AutoCloseable {
       ended.countDown();
       return false;
     }
-    boolean isNew = agreed.follow(nodes.words(), this::prepare);
-    nodes.renewMembers(view()); // again, if the file could not be written
+    boolean isNew = agreed.follow(members.words(), this::prepare);
+    members.renewMembers(view()); // again, if the file could not be written
     try {
       startVote();
     } catch (IOException e) {
@@ -105,7 +136,8 @@ final class ControllerQuorum implements AutoCloseable {
       QuorumStatus now = word();
       if (isNew || !now.equals(said)) {
         said = now;
-        nodes.changed();
+        publishStatus.run();
+        listeners.forEach(Thread::startVirtualThread);
       }
     }
     return true;
@@ -113,7 +145,7 @@ final class ControllerQuorum implements AutoCloseable {
 
   /** Refuses former nodes and votes, before this node says that it has the view. */
   private void prepare(DeploymentView next) {
-    nodes.renewMembers(next);
+    members.renewMembers(next);
     if (group.vote().isPresent() && !group.vote().equals(ownVote(next))) {
       LOG.info("this node's vote has gone to another one");
       group.stop();
@@ -124,13 +156,13 @@ final class ControllerQuorum implements AutoCloseable {
   private List<BrokerAssignment> voters(DeploymentView view) {
     return view.topology()
         .homesOf(
-            BrokerName.VOTERS, Math.min(ClusterLayout.CELL_BROKERS, nodes.file().nodes().size()));
+            BrokerName.VOTERS, Math.min(ClusterLayout.CELL_BROKERS, members.file().nodes().size()));
   }
 
   private Optional<OwnVote> ownVote(DeploymentView view) {
     List<BrokerAssignment> voters = voters(view);
     return voters.stream()
-        .filter(home -> home.node() == nodes.id())
+        .filter(home -> home.node() == members.id())
         .findAny()
         .map(home -> new OwnVote(voters.indexOf(home) + 1, home.since()));
   }
@@ -145,15 +177,15 @@ final class ControllerQuorum implements AutoCloseable {
     if (own == null || group.vote().isPresent()) {
       return;
     }
-    Map<Integer, NodeStatus> words = nodes.words();
+    Map<Integer, NodeStatus> words = members.words();
     if (own.since() == 0
         || config.disk().exists(own.directory(config))
         || voters(view).stream()
             .map(BrokerAssignment::node)
-            .filter(node -> node != nodes.id())
+            .filter(node -> node != members.id())
             .allMatch(
                 node -> words.containsKey(node) && words.get(node).view().index() >= own.since())) {
-      group.start(config, own, own.since() > 0 || nodes.file().joined());
+      group.start(config, own, own.since() > 0 || members.file().joined());
     }
   }
 
@@ -177,10 +209,10 @@ final class ControllerQuorum implements AutoCloseable {
    * Returns whether the view has caught up since this start, and its source has all that was agreed
    * on.
    */
-  boolean isWhole() {
+  public boolean isWhole() {
     LongStream sources =
         group.vote().isEmpty()
-            ? nodes.words().values().stream()
+            ? members.words().values().stream()
                 .map(NodeStatus::view)
                 .filter(word -> word.wholeVote().isPresent())
                 .mapToLong(QuorumStatus::index)
@@ -192,29 +224,35 @@ final class ControllerQuorum implements AutoCloseable {
     return newest.isPresent() && hasCaughtUp;
   }
 
-  OptionalInt leadingNode() {
+  /** Returns the node that leads the deployment; empty while this node knows none. */
+  public OptionalInt leadingNode() {
     if (group.isLeading()) {
-      return OptionalInt.of(nodes.id());
+      return OptionalInt.of(members.id());
     }
     IntStream known =
         group.vote().isPresent()
             ? group.leadingVote().stream().map(vote -> voters(view()).get(vote - 1).node())
-            : nodes.words().values().stream()
+            : members.words().values().stream()
                 .filter(word -> word.view().leadingTerm() > 0)
                 .max(Comparator.comparingLong(word -> word.view().leadingTerm()))
                 .stream()
                 .mapToInt(NodeStatus::id);
-    return known.filter(node -> node != nodes.id()).findAny();
+    return known.filter(node -> node != members.id()).findAny();
   }
 
-  void handTo(int node) {
+  /** Hands the lead to this node, if the one here has it. */
+  public void handTo(int node) {
     List<Integer> voters = voters(view()).stream().map(BrokerAssignment::node).toList();
     if (voters.contains(node)) {
       group.handTo(voters.indexOf(node) + 1);
     }
   }
 
-  boolean provesView() {
+  /**
+   * Waits until the {@link #view} has all that was agreed on before this call. False if that takes
+   * seconds.
+   */
+  public boolean provesView() {
     return proof.await(System.nanoTime());
   }
 
@@ -225,7 +263,7 @@ final class ControllerQuorum implements AutoCloseable {
   /**
    * Submits a command here or at the leading node, and waits until the view here shows it.
    *
-   * @throws Nodes.CommandRefusedException if the nodes have refused it
+   * @throws CommandRefusedException if the nodes have refused it
    * @throws IOException if it was not submitted, as far as is known; the message says why
    */
   Result submit(DeploymentCommand command) throws IOException, InterruptedException {
@@ -237,7 +275,7 @@ final class ControllerQuorum implements AutoCloseable {
       try {
         if (leading.isPresent()) {
           applied =
-              leading.getAsInt() == nodes.id()
+              leading.getAsInt() == members.id()
                   ? group.submit(command, SUBMIT_LIMIT)
                   : calls.ask(
                       leading.getAsInt(), NodeRpc.NodeCall.SUBMIT, command, AppliedCommand.class);
@@ -251,7 +289,7 @@ final class ControllerQuorum implements AutoCloseable {
       throw new IOException("the nodes could not agree in time: " + reason);
     }
     if (!applied.result().refusal().isEmpty()) {
-      throw new Nodes.CommandRefusedException(applied.result().refusal());
+      throw new CommandRefusedException(applied.result().refusal());
     }
     if (!agreed.await(applied.index(), SUBMIT_LIMIT)) {
       throw new IOException("this node does not hear what the others have agreed on");
@@ -269,8 +307,7 @@ final class ControllerQuorum implements AutoCloseable {
   }
 
   /** Returns when no file is written any more. */
-  @Override
-  public void close() throws IOException {
+  void close() throws IOException {
     closed = true;
     nudge.give();
     group.close();

@@ -57,7 +57,7 @@ final class NodeStatusPoller implements AutoCloseable {
   private static final long COMPLAIN_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** The most addresses that are asked at once. */
-  private static final int MOST_ADDRESSES = 4 * Nodes.MOST;
+  private static final int MOST_ADDRESSES = 4 * Membership.MOST;
 
   /** A learned address at which nobody has answered for so long is given up. */
   private static final long FORGET_NANOS = TimeUnit.MINUTES.toNanos(10);

@@ -1,6 +1,5 @@
 package io.ottla.cluster.membership;
 
-import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.placement.BrokerAssignment;
 import io.ottla.cluster.placement.BrokerName;
@@ -13,29 +12,25 @@ import io.ottla.cluster.placement.ReassignmentMonitor;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.TopologyCommand;
 import io.ottla.cluster.placement.TopologyCommand.AddNode;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Takes in new nodes, and has brokers move as {@link Placement} says. It works while this node
- * leads the deployment. One thread takes the steps; any may ask for a placement.
+ * Decides when the controller admits a node or reassigns a broker, by the rules of {@link
+ * Placement}. Does no I/O and reads no clock. One thread calls {@link #step}; any thread may call
+ * {@link #placement}.
  */
 final class PlacementController {
-  private static final Logger LOG = LoggerFactory.getLogger(PlacementController.class);
 
   private static final Duration AWAY_AFTER = Duration.ofSeconds(10);
 
-  private final Nodes nodes;
-  private final NodeStatusPoller watch;
   private final Duration lostAfter;
 
   /**
@@ -46,65 +41,78 @@ final class PlacementController {
 
   private final ReassignmentMonitor steps = new ReassignmentMonitor();
 
-  private long stepNanos = System.nanoTime();
+  private long stepNanos;
 
-  PlacementController(Nodes nodes, NodeStatusPoller watch, Duration lostAfter) {
-    this.nodes = nodes;
-    this.watch = watch;
-    this.lostAfter = lostAfter;
+  /**
+   * The input of one step.
+   *
+   * @param isInSync whether {@code view} has caught up with the controller quorum
+   * @param allIds every node id that was ever assigned, including those of removed nodes
+   * @param statuses the status of each member that responds, by id
+   * @param waiting the nodes that wait to join a deployment
+   * @param addresses the peer addresses of this deployment's members
+   */
+  record Observation(
+      boolean isController,
+      boolean isInSync,
+      DeploymentView view,
+      List<Integer> allIds,
+      Map<Integer, NodeStatus> statuses,
+      List<NodeStatus> waiting,
+      List<String> addresses) {
+    List<Integer> activeIds() {
+      return allIds.stream().filter(node -> !view.topology().removed().contains(node)).toList();
+    }
   }
 
-  void step() {
-    if (!nodes.isLeading() || System.nanoTime() - stepNanos > AWAY_AFTER.toNanos() / 2) {
+  PlacementController(Duration lostAfter, long nowNanos) {
+    this.lostAfter = lostAfter;
+    this.stepNanos = nowNanos;
+  }
+
+  /**
+   * Returns the next command to submit. Empty if there is nothing to do, or if this node is not an
+   * in-sync controller.
+   *
+   * @param nowNanos the time of the observation, on a monotonic clock
+   */
+  Optional<TopologyCommand> step(Observation observed, long nowNanos) {
+    if (!observed.isController() || nowNanos - stepNanos > AWAY_AFTER.toNanos() / 2) {
       heardNanos.clear();
     }
-    stepNanos = System.nanoTime();
-    if (!nodes.isLeading() || !nodes.isWhole() || nodes.count() < ClusterLayout.CELL_BROKERS) {
-      return;
+    stepNanos = nowNanos;
+    if (!observed.isController()
+        || !observed.isInSync()
+        || observed.activeIds().size() < ClusterLayout.CELL_BROKERS) {
+      return Optional.empty();
     }
-    Placement placement = placement();
-    Optional<TopologyCommand> change =
-        newcomer()
-            .or(() -> steps.due(nodes.view().topology(), placement::canSpareSeeds, stepNanos))
-            .or(placement::next);
-    try {
-      if (change.isPresent()) {
-        nodes.change(change.get());
-        LOG.info("topology changed: change={}", change.get());
-      }
-    } catch (IOException e) {
-      LOG.debug("topology not changed: change={}", change, e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    Placement placement = placement(observed, nowNanos);
+    return newcomer(observed)
+        .or(() -> steps.due(observed.view().topology(), placement::canSpareSeeds, nowNanos))
+        .or(placement::next);
   }
 
   /** While a node is missing, a new one may be meant to take its place. A person says so then. */
-  private Optional<TopologyCommand> newcomer() {
-    Map<Integer, NodeStatus> members = watch.members();
-    NodeFile file = nodes.file();
-    return watch.all().stream()
-        .filter(
-            word ->
-                !word.isMember()
-                    && !file.nodes().contains(word.uuid())
-                    && word.growth().equals(MigrationStatus.NONE))
-        .filter(word -> !Collections.disjoint(word.join(), watch.addressesIn(file.deploymentId())))
-        .filter(word -> word.view().reads() >= nodes.view().topology().formatLevel())
-        .filter(_ -> members.keySet().containsAll(nodes.ids()) && nodes.count() < Nodes.MOST)
+  private static Optional<TopologyCommand> newcomer(Observation observed) {
+    List<Integer> ids = observed.activeIds();
+    if (!observed.statuses().keySet().containsAll(ids) || ids.size() >= Membership.MOST) {
+      return Optional.empty();
+    }
+    return observed.waiting().stream()
+        .filter(status -> status.growth().equals(MigrationStatus.NONE))
+        .filter(status -> !Collections.disjoint(status.join(), observed.addresses()))
+        .filter(status -> status.view().reads() >= observed.view().topology().formatLevel())
         .findFirst()
-        .map(word -> new AddNode(file.nodes().size() + 1, word.uuid()));
+        .map(status -> new AddNode(observed.allIds().size() + 1, status.uuid()));
   }
 
-  Placement placement() {
-    DeploymentView view = nodes.view();
+  Placement placement(Observation observed, long nowNanos) {
+    DeploymentView view = observed.view();
     Topology topology = view.topology();
-    Map<Integer, NodeStatus> words = watch.members();
+    Map<Integer, NodeStatus> words = observed.statuses();
     Map<Integer, SeenNode> seen = new TreeMap<>();
-    for (int node : nodes.file().ids()) {
-      if (!topology.removed().contains(node)) {
-        seen.put(node, seen(node, Optional.ofNullable(words.get(node))));
-      }
+    for (int node : observed.activeIds()) {
+      seen.put(node, seen(node, Optional.ofNullable(words.get(node)), nowNanos));
     }
     Map<BrokerName, SeenBroker> brokers = new LinkedHashMap<>();
     for (BrokerName name : view.brokers()) {
@@ -123,8 +131,7 @@ final class PlacementController {
     return new Placement(topology, seen, brokers);
   }
 
-  private SeenNode seen(int node, Optional<NodeStatus> word) {
-    long nowNanos = System.nanoTime();
+  private SeenNode seen(int node, Optional<NodeStatus> word, long nowNanos) {
     NodeCapacity room = word.map(one -> one.brokers().room()).orElse(NodeCapacity.UNKNOWN);
     if (word.isPresent()) {
       heardNanos.put(node, nowNanos);

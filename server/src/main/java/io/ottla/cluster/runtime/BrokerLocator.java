@@ -84,7 +84,7 @@ public final class BrokerLocator implements KafkaEndpoints {
    * Returns the brokers that should run in this process. One that is being handed over should not.
    */
   public List<Broker> expectedHere() {
-    Topology topology = nodes.map(all -> all.view().topology()).orElse(Topology.FOUNDED);
+    Topology topology = nodes.map(all -> all.quorum().view().topology()).orElse(Topology.FOUNDED);
     return cluster.brokers().stream()
         .filter(this::isHere)
         .filter(
@@ -114,21 +114,21 @@ public final class BrokerLocator implements KafkaEndpoints {
 
   /** Returns whether a broker runs in this process. */
   public boolean isHere(Broker broker) {
-    return nodes.isEmpty() || nodes.get().id() == nodeOf(broker.id());
+    return nodes.isEmpty() || nodes.get().members().id() == nodeOf(broker.id());
   }
 
   /** Returns the node that is a broker's home; 1 in a process that is alone. */
   public int nodeOf(int broker) {
     return nodes
-        .map(all -> all.view().topology().home(new BrokerName(clusterId, broker)).node())
+        .map(all -> all.quorum().view().topology().home(new BrokerName(clusterId, broker)).node())
         .orElse(1);
   }
 
   private Optional<BrokerWord> wordOf(Broker broker) {
     Nodes all = nodes.orElseThrow();
     BrokerName name = new BrokerName(clusterId, broker.id());
-    BrokerAssignment home = all.view().topology().home(name);
-    return Optional.ofNullable(all.brokersWords().get(home.node()))
+    BrokerAssignment home = all.quorum().view().topology().home(name);
+    return Optional.ofNullable(all.members().brokersWords().get(home.node()))
         .flatMap(word -> word.broker(name, home));
   }
 
@@ -147,7 +147,8 @@ public final class BrokerLocator implements KafkaEndpoints {
     if (wordOf(broker).filter(BrokerWord::runs).isPresent()) {
       return BrokerState.RUNNING;
     }
-    boolean isNodeUp = nodes.flatMap(all -> all.addressOf(nodeOf(broker.id()))).isPresent();
+    boolean isNodeUp =
+        nodes.flatMap(all -> all.members().addressOf(nodeOf(broker.id()))).isPresent();
     return isNodeUp ? BrokerState.STOPPED : BrokerState.UNREACHABLE;
   }
 
@@ -173,7 +174,7 @@ public final class BrokerLocator implements KafkaEndpoints {
     return isHere(broker)
         ? new NodeAddress(own.host(), own.port())
         : nodes
-            .flatMap(all -> all.addressOf(nodeOf(broker.id())))
+            .flatMap(all -> all.members().addressOf(nodeOf(broker.id())))
             .orElseGet(() -> new NodeAddress(broker.identity().host(), broker.identity().port()));
   }
 
@@ -192,7 +193,7 @@ public final class BrokerLocator implements KafkaEndpoints {
   @Override
   public List<Integer> runningHere() {
     if (nodes.isPresent()) {
-      return List.of(nodes.get().id());
+      return List.of(nodes.get().members().id());
     }
     return here.stream()
         .filter(broker -> broker.state() == BrokerState.RUNNING)
@@ -212,8 +213,8 @@ public final class BrokerLocator implements KafkaEndpoints {
   @Override
   public List<BrokerEndpoint> endpoints() {
     if (nodes.isPresent()) {
-      Map<Integer, BrokersStatus> words = nodes.get().brokersWords();
-      return nodes.get().ids().stream().map(node -> endpointOfNode(node, words)).toList();
+      Map<Integer, BrokersStatus> words = nodes.get().members().brokersWords();
+      return nodes.get().members().ids().stream().map(node -> endpointOfNode(node, words)).toList();
     }
     return cluster.brokers().stream().map(this::endpointOf).distinct().toList();
   }
@@ -222,7 +223,7 @@ public final class BrokerLocator implements KafkaEndpoints {
   public BrokerEndpoint endpointOf(Broker broker) {
     int id = shownAs(broker.id());
     return nodes
-        .map(all -> endpointOfNode(id, all.brokersWords()))
+        .map(all -> endpointOfNode(id, all.members().brokersWords()))
         .orElseGet(() -> endpointHere(id));
   }
 
@@ -237,7 +238,7 @@ public final class BrokerLocator implements KafkaEndpoints {
   }
 
   private BrokerEndpoint endpointOfNode(int node, Map<Integer, BrokersStatus> words) {
-    return node == nodes.orElseThrow().id()
+    return node == nodes.orElseThrow().members().id()
         ? endpointHere(node)
         : Optional.ofNullable(words.get(node))
             .flatMap(word -> word.cluster(clusterId))
@@ -271,7 +272,7 @@ public final class BrokerLocator implements KafkaEndpoints {
 
   @Override
   public OptionalInt controller() {
-    return nodes.map(Nodes::leadingNode).orElseGet(() -> knownLeader(0));
+    return nodes.map(local -> local.quorum().leadingNode()).orElseGet(() -> knownLeader(0));
   }
 
   /** Waits until Kafka's clients can connect to the brokers here, or until it is known why not. */

@@ -17,7 +17,6 @@ import io.ottla.cluster.maintenance.MaintenanceTasks;
 import io.ottla.cluster.maintenance.ScrubThrottler;
 import io.ottla.cluster.membership.BrokerControl.BrokerAction;
 import io.ottla.cluster.membership.BrokersStatus;
-import io.ottla.cluster.membership.Nodes;
 import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.platform.disk.Descriptors;
 import io.ottla.platform.disk.Disk;
@@ -121,7 +120,7 @@ public final class Cluster implements ServingCluster {
                     new ClusterLeaders(
                         this,
                         network,
-                        nodes,
+                        nodes.transport(),
                         this::publish,
                         group -> dataGroup(group).readerHere(),
                         this::changed));
@@ -308,7 +307,7 @@ public final class Cluster implements ServingCluster {
   void start() {
     clock.start();
     space.look();
-    leaders.ifPresent(ClusterLeaders::start);
+    leaders.ifPresent(all -> all.start(context.nodes().orElseThrow().members().brokersWords()));
     spread.ifPresentOrElse(MultiNodeBrokers::start, () -> lifeCycle.admit(brokers));
     context.clientMemory().add(this);
     recovery.start();
@@ -451,7 +450,7 @@ public final class Cluster implements ServingCluster {
 
   @Override
   public boolean isAdministeredHere() {
-    return context.nodes().map(Nodes::isLeading).orElse(true);
+    return context.nodes().map(local -> local.quorum().isLeading()).orElse(true);
   }
 
   /**

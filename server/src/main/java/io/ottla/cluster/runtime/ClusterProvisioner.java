@@ -427,7 +427,7 @@ final class ClusterProvisioner {
 
   private NodeAddress addressOf(int node) {
     return nodes
-        .flatMap(all -> all.addressOf(node))
+        .flatMap(all -> all.members().addressOf(node))
         .orElseGet(() -> new NodeAddress(config.address().host(), config.address().port()));
   }
 

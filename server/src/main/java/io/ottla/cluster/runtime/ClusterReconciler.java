@@ -5,6 +5,7 @@ import io.ottla.cluster.api.PeerQueries.Obeyed;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.membership.BrokerControl.BrokerAction;
 import io.ottla.cluster.membership.BrokersStatus;
+import io.ottla.cluster.membership.CommandRefusedException;
 import io.ottla.cluster.membership.DeploymentView;
 import io.ottla.cluster.membership.DeploymentView.Listed;
 import io.ottla.cluster.membership.Nodes;
@@ -87,11 +88,13 @@ final class ClusterReconciler implements AutoCloseable {
   }
 
   void start() {
-    nodes.onChange(
-        () -> {
-          nudge.give();
-          deployment.all().forEach(cluster -> cluster.spread().orElseThrow().moves().nudge());
-        });
+    nodes
+        .quorum()
+        .onChange(
+            () -> {
+              nudge.give();
+              deployment.all().forEach(cluster -> cluster.spread().orElseThrow().moves().nudge());
+            });
     measure();
     measuring.start(Thread.ofPlatform().daemon());
     holding.start(Thread.ofVirtual());
@@ -125,7 +128,7 @@ final class ClusterReconciler implements AutoCloseable {
         .answer(
             FollowClusters.class,
             _ -> {
-              var _ = nodes.provesView();
+              var _ = nodes.quorum().provesView();
               deployment.inFormation(this::follow);
               return new Obeyed();
             });
@@ -173,7 +176,7 @@ final class ClusterReconciler implements AutoCloseable {
 
   /** One thread at a time, so that older words never follow newer ones. */
   private synchronized void hear() {
-    Map<Integer, BrokersStatus> words = nodes.brokersWords();
+    Map<Integer, BrokersStatus> words = nodes.members().brokersWords();
     deployment.all().forEach(cluster -> cluster.hear(words));
   }
 
@@ -182,8 +185,8 @@ final class ClusterReconciler implements AutoCloseable {
    * clusters.
    */
   boolean provesClusters(Optional<String> name) {
-    return nodes.provesView()
-        && nodes.view().clusters().stream()
+    return nodes.quorum().provesView()
+        && nodes.quorum().view().clusters().stream()
             .map(Listed::identity)
             .filter(listed -> name.orElse(listed.name()).equals(listed.name()))
             .allMatch(listed -> withId(listed.clusterId()).isPresent());
@@ -200,7 +203,7 @@ final class ClusterReconciler implements AutoCloseable {
     if (taken.isPresent()) {
       return ServiceResult.refused(taken.get());
     }
-    Optional<List<Integer>> homes = nodes.place(wanted.brokers());
+    Optional<List<Integer>> homes = nodes.controller().place(wanted.brokers());
     if (homes.isEmpty()) {
       return ServiceResult.refused(
           ErrorCode.TOO_MANY_CLUSTERS,
@@ -208,14 +211,14 @@ final class ClusterReconciler implements AutoCloseable {
               .formatted(wanted.brokers()));
     }
     ClusterIdentity identity = formation.identity(wanted, homes.get());
-    return agree(() -> nodes.create(identity, kafkaPort, homes.get()))
+    return agree(() -> nodes.controller().create(identity, kafkaPort, homes.get()))
         .then(_ -> awaitFormed(identity));
   }
 
   private ServiceResult<Cluster> awaitFormed(ClusterIdentity identity) {
     follow();
     Optional<Cluster> here = withId(identity.clusterId());
-    if (here.isPresent() && ClusterProvisioner.awaitFormed(here.get(), nodes::isLeading)) {
+    if (here.isPresent() && ClusterProvisioner.awaitFormed(here.get(), nodes.quorum()::isLeading)) {
       nodes.others().askAll(new FollowClusters());
       return ServiceResult.ok(here.get());
     }
@@ -236,21 +239,21 @@ final class ClusterReconciler implements AutoCloseable {
     }
     return Stream.concat(
             deployment.all().stream().map(Cluster::identity),
-            nodes.view().clusters().stream().map(Listed::identity))
+            nodes.quorum().view().clusters().stream().map(Listed::identity))
         .filter(identity -> identity.name().equals(name))
         .findFirst()
         .map(
             identity ->
                 agree(
                     () -> {
-                      nodes.delete(identity.clusterId());
+                      nodes.controller().delete(identity.clusterId());
                       nodes.others().askAll(new FollowClusters());
                     }));
   }
 
   /** Has all nodes take another choice of ports for Kafka's clients. */
   ServiceResult<Done> listenOn(Cluster cluster, int kafkaPort) {
-    return agree(() -> nodes.listenOn(cluster.id(), kafkaPort));
+    return agree(() -> nodes.controller().listenOn(cluster.id(), kafkaPort));
   }
 
   /** A step that waits for the other nodes or for the disk. */
@@ -262,7 +265,7 @@ final class ClusterReconciler implements AutoCloseable {
     try {
       submission.run();
       return ServiceResult.ok(Done.DONE);
-    } catch (Nodes.CommandRefusedException e) { // only a creation is ever refused
+    } catch (CommandRefusedException e) { // only a creation is ever refused
       return ServiceResult.refused(
           ServiceError.of(ErrorCode.CLUSTER_EXISTS, e.getMessage()).inField("name"));
     } catch (IOException e) {
@@ -309,8 +312,8 @@ final class ClusterReconciler implements AutoCloseable {
     if (closed) {
       return;
     }
-    boolean isWhole = nodes.isWhole(); // before the view is read
-    DeploymentView view = nodes.view();
+    boolean isWhole = nodes.quorum().isWhole(); // before the view is read
+    DeploymentView view = nodes.quorum().view();
     for (Cluster cluster : deployment.all()) {
       if (view.deleted().contains(cluster.id())) {
         tryOrComplain(cluster.identity(), () -> deployment.deleteShown(cluster));
@@ -351,22 +354,22 @@ final class ClusterReconciler implements AutoCloseable {
     ClusterIdentity identity = listed.identity();
     Cluster cluster = made.get(identity.clusterId());
     if (cluster == null) {
-      boolean isLost = listed.madeOn().contains(nodes.id());
+      boolean isLost = listed.madeOn().contains(nodes.members().id());
       if (isLost) {
         LOG.warn("broker is lost, and rebuilt from the others: cluster={}", identity.name());
       }
-      Topology topology = nodes.view().topology();
+      Topology topology = nodes.quorum().view().topology();
       IntPredicate beginsHere =
           broker ->
               topology
                   .home(new BrokerName(identity.clusterId(), broker))
-                  .equals(new BrokerAssignment(nodes.id(), 0));
+                  .equals(new BrokerAssignment(nodes.members().id(), 0));
       cluster =
           formation.adopt(identity, beginsHere, isLost, listed.kafkaPort().orElse(KafkaPorts.NONE));
       made.put(identity.clusterId(), cluster);
     }
     // In this order: a directory that is there at a start takes part, and must have been noted.
-    nodes.made(identity.clusterId());
+    nodes.controller().made(identity.clusterId());
     cluster.homes().ready();
     cluster.start();
     made.remove(identity.clusterId());

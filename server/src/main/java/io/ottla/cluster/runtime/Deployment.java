@@ -244,7 +244,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
   private boolean hasNoCluster() {
     return clusters.isEmpty()
         && notServed.isEmpty()
-        && nodes.map(all -> all.view().clusters().isEmpty()).orElse(true);
+        && nodes.map(all -> all.quorum().view().clusters().isEmpty()).orElse(true);
   }
 
   /** Runs a step if there is no cluster, while none is created otherwise. */
@@ -282,7 +282,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
 
   /** Returns the number of brokers of a cluster for which no number is asked. */
   public int usualBrokers() {
-    int count = nodes.map(Nodes::count).orElse(USUAL_BROKERS);
+    int count = nodes.map(local -> local.members().count()).orElse(USUAL_BROKERS);
     int cell = ClusterLayout.CELL_BROKERS;
     // About two on each node, so that the cluster can use twice as many nodes later.
     return count <= cell ? count : 2 * count / cell * cell;
@@ -302,13 +302,14 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
     return list()
         .portChoice(
             cluster,
-            nodes.map(all -> all.ids().getLast()).orElse(brokers),
+            nodes.map(all -> all.members().ids().getLast()).orElse(brokers),
             config.address().kafka(),
-            nodes.map(Nodes::id));
+            nodes.map(local -> local.members().id()));
   }
 
   private Optional<ServiceError> refusalOf(WantedCluster wanted) {
-    boolean hasCells = nodes.filter(all -> all.count() >= ClusterLayout.CELL_BROKERS).isPresent();
+    boolean hasCells =
+        nodes.filter(all -> all.members().count() >= ClusterLayout.CELL_BROKERS).isPresent();
     if (hasCells && wanted.brokers() % ClusterLayout.CELL_BROKERS != 0) {
       return Optional.of(
           ServiceError.of(
@@ -317,12 +318,12 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
                       + " …")
               .inField("num_brokers"));
     }
-    if (!hasCells && nodes.isPresent() && wanted.brokers() != nodes.get().count()) {
+    if (!hasCells && nodes.isPresent() && wanted.brokers() != nodes.get().members().count()) {
       return Optional.of(
           ServiceError.of(
                   ErrorCode.NOT_ENOUGH_NODES,
                   "each node has one broker of each cluster: with %d nodes, num_brokers must be %d"
-                      .formatted(nodes.get().count(), nodes.get().count()))
+                      .formatted(nodes.get().members().count(), nodes.get().members().count()))
               .inField("num_brokers"));
     }
     if (find(wanted.name()).isPresent()) {

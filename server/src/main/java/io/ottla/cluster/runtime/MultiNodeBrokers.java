@@ -63,7 +63,7 @@ final class MultiNodeBrokers implements ReassignmentContext {
   }
 
   void start() {
-    links = nodes.connect(network);
+    links = nodes.members().connect(network);
 
     moves.start();
   }
@@ -73,7 +73,7 @@ final class MultiNodeBrokers implements ReassignmentContext {
   }
 
   void disconnect() {
-    Optional.ofNullable(links).ifPresent(nodes::disconnect);
+    Optional.ofNullable(links).ifPresent(nodes.members()::disconnect);
   }
 
   /** Returns what this node tells the others. Never blocks. */
@@ -106,7 +106,7 @@ final class MultiNodeBrokers implements ReassignmentContext {
               isWhole(broker.id()),
               broker.sizeBytes()));
     }
-    BrokerEndpoint own = cluster.places().endpointHere(nodes.id());
+    BrokerEndpoint own = cluster.places().endpointHere(nodes.members().id());
     return new ClusterWord(
         own.isReachable()
             ? Optional.of(new NodeAddress(own.host(), own.port().orElseThrow()))
@@ -118,12 +118,12 @@ final class MultiNodeBrokers implements ReassignmentContext {
 
   @Override
   public int node() {
-    return nodes.id();
+    return nodes.members().id();
   }
 
   @Override
   public Optional<AgreedHomes> agreed() {
-    DeploymentView view = nodes.view();
+    DeploymentView view = nodes.quorum().view();
     ClusterIdentity own = cluster.identity();
     // Either may be the first to know of a split.
     return view.cluster(cluster.id())
@@ -138,7 +138,7 @@ final class MultiNodeBrokers implements ReassignmentContext {
 
   @Override
   public void submit(TopologyCommand change) throws IOException, InterruptedException {
-    nodes.change(change);
+    nodes.controller().change(change);
   }
 
   @Override
@@ -180,12 +180,12 @@ final class MultiNodeBrokers implements ReassignmentContext {
 
   @Override
   public Runnable offer(Reassignment move, TransferSource offer) {
-    return nodes.offer("move/" + move.id(), new FileTransferService(offer));
+    return nodes.transport().offer("move/" + move.id(), new FileTransferService(offer));
   }
 
   @Override
   public TransferSource connect(Reassignment move) throws IOException {
-    return new RemoteTransferSource(nodes.open(move.from(), "move/" + move.id()));
+    return new RemoteTransferSource(nodes.transport().open(move.from(), "move/" + move.id()));
   }
 
   @Override

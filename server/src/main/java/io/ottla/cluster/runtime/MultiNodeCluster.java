@@ -20,12 +20,12 @@ import java.util.Optional;
  */
 record MultiNodeCluster(ServingCluster cluster, Nodes nodes) {
   boolean allowsTransactions() {
-    return nodes.view().topology().formatLevel() >= FeatureLevel.TRANSACTIONS;
+    return nodes.quorum().view().topology().formatLevel() >= FeatureLevel.TRANSACTIONS;
   }
 
   Optional<ServiceError> allowTransactions() {
     try {
-      nodes.requireLevel(FeatureLevel.TRANSACTIONS);
+      nodes.controller().requireLevel(FeatureLevel.TRANSACTIONS);
       return Optional.empty();
     } catch (IOException e) {
       return Optional.of(
@@ -38,7 +38,7 @@ record MultiNodeCluster(ServingCluster cluster, Nodes nodes) {
   }
 
   boolean hasFinishedSplit(int size) {
-    DeploymentView agreed = nodes.view();
+    DeploymentView agreed = nodes.quorum().view();
     return agreed.topology().splitOf(cluster.id()).isEmpty()
         && agreed
             .cluster(cluster.id())

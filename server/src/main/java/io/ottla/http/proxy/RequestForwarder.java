@@ -88,17 +88,18 @@ public final class RequestForwarder implements AutoCloseable {
 
   /** Returns the way to the leading node. */
   public ForwardingTarget toLeadingNode() {
-    return new ForwardingTarget(nodes::leadingNode, Optional.empty(), OptionalLong.empty());
+    return new ForwardingTarget(
+        nodes.quorum()::leadingNode, Optional.empty(), OptionalLong.empty());
   }
 
   /** Returns whether this node leads, so that it answers itself. */
   public boolean leadsHere() {
-    return nodes.isLeading();
+    return nodes.quorum().isLeading();
   }
 
   /** Returns whether it is proven that this node led when this was called. */
   public boolean stillLeads() throws InterruptedException {
-    return nodes.stillLeads(PROOF_LIMIT);
+    return nodes.quorum().stillLeads(PROOF_LIMIT);
   }
 
   /** Returns the problem of a request that this node cannot answer, as it does not lead. */
@@ -144,7 +145,7 @@ public final class RequestForwarder implements AutoCloseable {
           Optional<ForwardedResponse> answer = exchange(head, body, kept, upstream);
           if (answer.isPresent()) {
             counts.answered(startNanos);
-            nodes.urlOf(upstream.node()).ifPresent(answer.get()::nameNode);
+            nodes.members().urlOf(upstream.node()).ifPresent(answer.get()::nameNode);
             return copy(answer.get(), head, body, client, upstream);
           }
         }
@@ -312,7 +313,9 @@ public final class RequestForwarder implements AutoCloseable {
             own.put(
                 id,
                 Upstream.open(
-                    nodes, id, ClientInfo.of(connection.remotePeer(), connection.isSecure())));
+                    nodes.transport(),
+                    id,
+                    ClientInfo.of(connection.remotePeer(), connection.isSecure())));
           }
           return own.get(id);
         }

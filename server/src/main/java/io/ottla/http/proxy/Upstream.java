@@ -3,7 +3,7 @@ package io.ottla.http.proxy;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.helidon.http.Header;
-import io.ottla.cluster.membership.Nodes;
+import io.ottla.cluster.membership.PeerTransport;
 import io.ottla.http.wire.head.RequestHead;
 import io.ottla.replication.rpc.PeerConnection;
 import java.io.BufferedInputStream;
@@ -52,8 +52,8 @@ final class Upstream implements AutoCloseable {
     preamble.flush();
   }
 
-  static Upstream open(Nodes nodes, int node, ClientInfo client) throws IOException {
-    PeerConnection connection = nodes.open(node, RequestForwarder.SERVICE);
+  static Upstream open(PeerTransport transport, int node, ClientInfo client) throws IOException {
+    PeerConnection connection = transport.open(node, RequestForwarder.SERVICE);
     try {
       return new Upstream(node, connection, client);
     } catch (IOException | RuntimeException e) {

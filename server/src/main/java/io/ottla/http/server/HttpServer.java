@@ -264,7 +264,7 @@ public final class HttpServer {
     relay = made;
     dispatcher.role().passOnBy(made);
 
-    nodes.serve(RequestForwarder.SERVICE, this::servePassed);
+    nodes.transport().serve(RequestForwarder.SERVICE, this::servePassed);
   }
 
   /**

@@ -2,7 +2,6 @@ package io.ottla.http.server;
 
 import static io.ottla.security.authorization.Action.DESCRIBE;
 
-import io.ottla.cluster.membership.Nodes;
 import io.ottla.http.handler.ClusterRoutes;
 import io.ottla.http.handler.ConsumerRoutes;
 import io.ottla.http.handler.EventRoutes;
@@ -85,7 +84,9 @@ final class Routes {
     routes.addAll(new HistoryRoutes(use).routes());
     routes.addAll(new PageRoutes(use).routes());
     routes.addAll(new NodeRoutes(use, url).routes());
-    routes.addAll(new CallerRoutes(audited, use.nodes().map(Nodes::id).orElse(1)).routes());
+    routes.addAll(
+        new CallerRoutes(audited, use.nodes().map(local -> local.members().id()).orElse(1))
+            .routes());
     routes.addAll(health(use.readiness(), warnings).routes());
     tokens.ifPresent(known -> routes.addAll(new TokenRoutes(known).routes()));
     GetConsole console = new GetConsole(ConsoleFiles.ofClassPath());

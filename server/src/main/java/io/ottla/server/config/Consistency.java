@@ -1,8 +1,8 @@
 package io.ottla.server.config;
 
 import io.ottla.cluster.listener.AdvertisedAddress;
+import io.ottla.cluster.membership.Membership;
 import io.ottla.cluster.membership.NodeConfig;
-import io.ottla.cluster.membership.Nodes;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
@@ -96,11 +96,11 @@ final class Consistency {
       mistakes.add(configuration.mistake(Settings.PEER, e.getMessage()));
     }
 
-    if (all.size() > Nodes.MOST) {
+    if (all.size() > Membership.MOST) {
       mistakes.add(
           configuration.mistake(
               Settings.JOIN,
-              "has %d nodes, and at most %d work together".formatted(all.size(), Nodes.MOST)));
+              "has %d nodes, and at most %d work together".formatted(all.size(), Membership.MOST)));
     }
   }
 

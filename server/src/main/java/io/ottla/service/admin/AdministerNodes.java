@@ -3,6 +3,7 @@ package io.ottla.service.admin;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.membership.BrokersStatus;
 import io.ottla.cluster.membership.BrokersStatus.BrokerWord;
+import io.ottla.cluster.membership.CommandRefusedException;
 import io.ottla.cluster.membership.DeploymentView;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.placement.BrokerName;
@@ -64,9 +65,9 @@ public final class AdministerNodes {
   }
 
   private static NodeList describe(Nodes nodes) {
-    DeploymentView view = nodes.view();
+    DeploymentView view = nodes.quorum().view();
     Topology topology = view.topology();
-    Map<Integer, BrokersStatus> words = nodes.brokersWords();
+    Map<Integer, BrokersStatus> words = nodes.members().brokersWords();
     List<NodeDescription> described = new ArrayList<>();
     for (Nodes.NodeState node : nodes.states()) {
       BrokersStatus word = words.getOrDefault(node.id(), BrokersStatus.NONE);
@@ -83,7 +84,7 @@ public final class AdministerNodes {
               node.url(),
               node.isUp() ? "up" : "unreachable",
               node.isLeading(),
-              node.id() == nodes.id(),
+              node.id() == nodes.members().id(),
               held.size() > brokers.size(),
               topology.draining().contains(node.id()),
               word.room().zone(),
@@ -130,11 +131,12 @@ public final class AdministerNodes {
     return having(id, "replace")
         .then(
             nodes ->
-                nodes.addressOf(id).isPresent()
+                nodes.members().addressOf(id).isPresent()
                     ? ServiceResult.refused(
                         ErrorCode.NODE_IN_USE,
                         "node " + id + " answers, so its place is not free: stop it first")
-                    : agree(nodes, () -> nodes.replace(id), ErrorCode.NOT_ENOUGH_NODES));
+                    : agree(
+                        nodes, () -> nodes.controller().replace(id), ErrorCode.NOT_ENOUGH_NODES));
   }
 
   /**
@@ -145,9 +147,9 @@ public final class AdministerNodes {
     return having(id, "drain")
         .then(
             nodes -> {
-              Set<Integer> draining = nodes.view().topology().draining();
+              Set<Integer> draining = nodes.quorum().view().topology().draining();
               long left =
-                  nodes.ids().stream()
+                  nodes.members().ids().stream()
                       .filter(other -> other != id && !draining.contains(other))
                       .count();
               return drains && left < ClusterLayout.CELL_BROKERS
@@ -156,7 +158,7 @@ public final class AdministerNodes {
                       "three nodes must stay, and %d would: add a node first".formatted(left))
                   : agree(
                       nodes,
-                      () -> nodes.change(new TopologyCommand.DrainNode(id, drains)),
+                      () -> nodes.controller().change(new TopologyCommand.DrainNode(id, drains)),
                       ErrorCode.NODE_NOT_FOUND);
             });
   }
@@ -168,14 +170,14 @@ public final class AdministerNodes {
             nodes ->
                 agree(
                     nodes,
-                    () -> nodes.change(new TopologyCommand.RemoveNode(id)),
+                    () -> nodes.controller().change(new TopologyCommand.RemoveNode(id)),
                     ErrorCode.NODE_IN_USE));
   }
 
   private ServiceResult<Nodes> having(int id, String verb) {
     return deployment
         .nodes()
-        .filter(nodes -> nodes.ids().contains(id))
+        .filter(nodes -> nodes.members().ids().contains(id))
         .map(ServiceResult::ok)
         .orElseGet(
             () ->
@@ -193,7 +195,7 @@ public final class AdministerNodes {
     try {
       change.submit();
       return ServiceResult.ok(describe(nodes));
-    } catch (Nodes.CommandRefusedException e) {
+    } catch (CommandRefusedException e) {
       return ServiceResult.refused(ifRefused, e.getMessage());
     } catch (IOException e) {
       return ServiceResult.refused(ErrorCode.NOT_COMMITTED, e.getMessage());

@@ -1,6 +1,7 @@
 package io.ottla.service.admin;
 
 import io.ottla.cluster.membership.DeploymentView.Listed;
+import io.ottla.cluster.membership.Membership;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.runtime.Broker;
 import io.ottla.cluster.runtime.BrokerState;
@@ -43,14 +44,14 @@ public final class Readiness {
    */
   public List<String> reasonsNotReady() {
     Optional<Nodes> nodes = deployment.nodes();
-    if (nodes.filter(Nodes::isOutdated).isPresent()) {
-      return List.of(Nodes.OUTDATED);
+    if (nodes.filter(local -> local.members().isOutdated()).isPresent()) {
+      return List.of(Membership.OUTDATED);
     }
-    if (nodes.filter(Nodes::isRemoved).isPresent()) {
+    if (nodes.filter(local -> local.members().isRemoved()).isPresent()) {
       return List.of(REMOVED);
     }
-    if (nodes.isPresent() && !nodes.get().isLeading()) {
-      return nodes.get().leadingNode().isPresent()
+    if (nodes.isPresent() && !nodes.get().quorum().isLeading()) {
+      return nodes.get().quorum().leadingNode().isPresent()
           ? reasonsNotWhole(nodes.get())
           : List.of("no node leads the deployment, as far as this one knows");
     }
@@ -101,20 +102,20 @@ public final class Readiness {
 
   private List<String> reasonsNotWhole(Nodes nodes) {
     List<String> reasons = new ArrayList<>();
-    if (nodes.isRemoved()) {
+    if (nodes.members().isRemoved()) {
       reasons.add(REMOVED);
     }
-    if (nodes.isReplaced()) {
+    if (nodes.members().isReplaced()) {
       reasons.add("another node has taken this one's place");
     }
-    if (nodes.isOutdated()) {
-      reasons.add(Nodes.OUTDATED);
+    if (nodes.members().isOutdated()) {
+      reasons.add(Membership.OUTDATED);
     }
-    if (!nodes.isWhole()) {
+    if (!nodes.quorum().isWhole()) {
       reasons.add("this node does not know yet which clusters there are");
     }
     List<Cluster> here = deployment.all();
-    for (Listed listed : nodes.view().clusters()) {
+    for (Listed listed : nodes.quorum().view().clusters()) {
       if (here.stream().noneMatch(c -> c.id().equals(listed.identity().clusterId()))) {
         reasons.add("cluster " + listed.identity().name() + " is not on this node yet");
       }

@@ -1,6 +1,7 @@
 package io.ottla.service.admin;
 
 import io.ottla.cluster.directory.layout.ClusterLayout;
+import io.ottla.cluster.membership.CommandRefusedException;
 import io.ottla.cluster.membership.DeploymentView;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.runtime.Cluster;
@@ -29,7 +30,7 @@ final class SplitCluster {
   static ServiceResult<Cluster> into(int brokers, Cluster cluster, Optional<Nodes> nodes) {
     ClusterIdentity present =
         nodes
-            .flatMap(all -> all.view().cluster(cluster.id()))
+            .flatMap(all -> all.quorum().view().cluster(cluster.id()))
             .map(DeploymentView.Listed::identity)
             .orElse(cluster.identity());
     int size = present.dataGroups();
@@ -44,10 +45,13 @@ final class SplitCluster {
     }
     try {
       if (brokers > size) {
-        nodes.orElseThrow().split(present.split(brokers / size, cluster.clock().millis()));
+        nodes
+            .orElseThrow()
+            .controller()
+            .split(present.split(brokers / size, cluster.clock().millis()));
       }
       return nodes.isEmpty() ? ServiceResult.ok(cluster) : await(brokers, cluster);
-    } catch (Nodes.CommandRefusedException e) {
+    } catch (CommandRefusedException e) {
       return cannot(e.getMessage());
     } catch (IOException e) {
       return ServiceResult.refused(

@@ -59,7 +59,7 @@ class NodesTest {
     }
     Awaitility.await()
         .atMost(Duration.ofSeconds(30))
-        .until(() -> nodes.stream().allMatch(node -> node.leadingNode().isPresent()));
+        .until(() -> nodes.stream().allMatch(node -> node.quorum().leadingNode().isPresent()));
   }
 
   /** Returns the data directory of the node that was founded at this address. */
@@ -108,9 +108,10 @@ class NodesTest {
   void aNodeSeesTheClusterThatItHasCreatedThoughAnotherOneLeads() throws Exception {
     for (int i = 0; i < CLUSTERS; i++) {
       for (Nodes node : nodes) {
-        ClusterIdentity created = node.create(cluster("c" + i + "-" + node.id()), 0, List.of(1));
+        ClusterIdentity created =
+            node.controller().create(cluster("c" + i + "-" + node.members().id()), 0, List.of(1));
 
-        assertThat(node.view().cluster(created.clusterId())).isPresent();
+        assertThat(node.quorum().view().cluster(created.clusterId())).isPresent();
       }
     }
   }
@@ -127,7 +128,7 @@ class NodesTest {
           .atMost(Duration.ofSeconds(30))
           .until(() -> node.states().get(2).url().equals("http://" + moved));
     }
-    Awaitility.await().atMost(Duration.ofSeconds(30)).until(nodes.get(2)::isWhole);
+    Awaitility.await().atMost(Duration.ofSeconds(30)).until(nodes.get(2).quorum()::isWhole);
   }
 
   @Test
@@ -145,13 +146,13 @@ class NodesTest {
           .ignoreExceptions() // until the new node has been heard, and another one leads
           .until(
               () -> {
-                nodes.get(0).replace(2);
+                nodes.get(0).controller().replace(2);
                 return true;
               });
 
       nodes.set(1, starting.get(30, TimeUnit.SECONDS));
     }
-    assertThat(nodes.get(1).id()).isEqualTo(2);
+    assertThat(nodes.get(1).members().id()).isEqualTo(2);
   }
 
   private static void eventually(Callable<Boolean> condition) {
@@ -183,7 +184,7 @@ class NodesTest {
     Awaitility.await()
         .atMost(Duration.ofSeconds(30))
         .ignoreExceptions() // until a node leads
-        .untilAsserted(() -> nodes.get(index).create(wanted, 0, List.of(1)));
+        .untilAsserted(() -> nodes.get(index).controller().create(wanted, 0, List.of(1)));
     return wanted.clusterId();
   }
 
@@ -199,23 +200,23 @@ class NodesTest {
   /** Starts the first node beside one that lacks the cluster, too, and then the second. */
   private void assertIsNotElectedWith(Nodes outdated, UUID acked) throws Exception {
     Nodes first = openAgain(0);
-    eventually(() -> outdated.isOutdated() || first.leadingNode().isPresent());
-    assertThat(first.leadingNode()).isEmpty();
+    eventually(() -> outdated.members().isOutdated() || first.quorum().leadingNode().isPresent());
+    assertThat(first.quorum().leadingNode()).isEmpty();
 
     openAgain(1);
 
-    eventually(() -> first.view().cluster(acked).isPresent());
-    assertThat(outdated.leadingNode()).isEmpty();
+    eventually(() -> first.quorum().view().cluster(acked).isPresent());
+    assertThat(outdated.quorum().leadingNode()).isEmpty();
     assertThat(first.states().get(2).isUp()).as("its place is free").isFalse();
   }
 
   @Test
   void aNodeWithAnOlderImageOfItsDiskElectsNobody() throws Exception {
     Path image = closeAndCopy(2);
-    eventually(openAgain(2)::isWhole);
+    eventually(openAgain(2).quorum()::isWhole);
     nodes.get(1).close();
     createAt(0, "seen"); // so the first has seen this start
-    eventually(openAgain(1)::isWhole);
+    eventually(openAgain(1).quorum()::isWhole);
     UUID acked = createWithoutTheFirst();
 
     nodes.set(2, open(image, join.get(2), join));
@@ -235,14 +236,14 @@ class NodesTest {
     }
     nodes.add(twins.getLast());
 
-    eventually(() -> twins.stream().anyMatch(Nodes::isWhole));
-    int taken = twins.getFirst().isWhole() ? 0 : 1;
+    eventually(() -> twins.stream().anyMatch(local -> local.quorum().isWhole()));
+    int taken = twins.getFirst().quorum().isWhole() ? 0 : 1;
     Nodes refused = twins.get(1 - taken);
     nodes.set(2, twins.get(taken));
     nodes.set(3, refused);
-    eventually(refused::isOutdated);
+    eventually(refused.members()::isOutdated);
 
-    assertThat(refused.isWhole()).isFalse();
+    assertThat(refused.quorum().isWhole()).isFalse();
     assertIsNotElectedWith(refused, createWithoutTheFirst());
   }
 
@@ -254,19 +255,19 @@ class NodesTest {
     openAgain(2).close();
     openAgain(2);
 
-    eventually(openAgain(0)::isWhole);
+    eventually(openAgain(0).quorum()::isWhole);
     nodes.get(0).close();
 
-    eventually(openAgain(1)::isWhole);
+    eventually(openAgain(1).quorum()::isWhole);
   }
 
   @Test
   void aLevelNeedsAllNodesAndThenRefusesABuildThatDoesNotReadIt() throws Exception {
     int unknown = FeatureLevel.NEWEST + 1;
-    assertThatThrownBy(() -> nodes.getFirst().requireLevel(unknown))
+    assertThatThrownBy(() -> nodes.getFirst().controller().requireLevel(unknown))
         .hasMessageContaining("upgrade the nodes [1, 2, 3]");
-    assertThat(nodes.getFirst().view().changed()).as("nothing new is written").isEmpty();
-    nodes.getFirst().change(new TopologyCommand.RaiseLevel(unknown));
+    assertThat(nodes.getFirst().quorum().view().changed()).as("nothing new is written").isEmpty();
+    nodes.getFirst().controller().change(new TopologyCommand.RaiseLevel(unknown));
     nodes.removeFirst().close();
     assertThatThrownBy(() -> openAgain(0))
         .hasMessageContaining("format level " + unknown)

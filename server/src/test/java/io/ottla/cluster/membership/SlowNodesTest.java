@@ -90,7 +90,8 @@ class SlowNodesTest {
     }
     Awaitility.await()
         .atMost(PATIENCE)
-        .until(() -> nodes.size() == 3 && nodes.stream().allMatch(Nodes::isWhole));
+        .until(
+            () -> nodes.size() == 3 && nodes.stream().allMatch(local -> local.quorum().isWhole()));
   }
 
   @AfterEach
@@ -110,10 +111,11 @@ class SlowNodesTest {
     cables.forEach(cable -> cable.slow(Duration.ofSeconds(6), Duration.ZERO));
 
     found();
-    Nodes follower = nodes.stream().filter(node -> !node.isLeading()).findAny().orElseThrow();
-    follower.shareTokens("", "by a follower");
+    Nodes follower =
+        nodes.stream().filter(node -> !node.quorum().isLeading()).findAny().orElseThrow();
+    follower.controller().shareTokens("", "by a follower");
 
-    assertThat(follower.view().tokens()).isEqualTo("by a follower");
+    assertThat(follower.quorum().view().tokens()).isEqualTo("by a follower");
   }
 
   /** Its answer would come before the call's limit, but after that of a command. */
@@ -148,7 +150,7 @@ class SlowNodesTest {
     return nodes
         .getFirst()
         .brokers()
-        .control(asked.id(), UUID.randomUUID(), 1, BrokerControl.BrokerAction.STOP);
+        .control(asked.members().id(), UUID.randomUUID(), 1, BrokerControl.BrokerAction.STOP);
   }
 
   @Test

@@ -217,6 +217,7 @@ class MovingLeadTest {
     ClusterIdentity c1 = cluster(1, "c1").orElseThrow().identity();
     nodes
         .nodes(nodes.leading())
+        .controller()
         .create(
             new ClusterIdentity(
                 UUID.randomUUID(),
@@ -242,14 +243,17 @@ class MovingLeadTest {
     await()
         .atMost(ServedNodes.PATIENCE)
         .pollInterval(Duration.ofMillis(1))
-        .until(() -> nodes.nodes(first).view().clusters().stream().anyMatch(MovingLeadTest::isG));
+        .until(
+            () ->
+                nodes.nodes(first).quorum().view().clusters().stream()
+                    .anyMatch(MovingLeadTest::isG));
 
     nodes.leadElsewhere();
     createTopic("g", "t");
     publish("g", "t");
 
     assertThat(created.get().status()).isIn(201, 503);
-    assertThat(nodes.nodes(first).view().clusters()).anyMatch(MovingLeadTest::isG);
+    assertThat(nodes.nodes(first).quorum().view().clusters()).anyMatch(MovingLeadTest::isG);
     publish("g", "t");
     delete("/cluster/g");
   }

@@ -143,12 +143,12 @@ class NodesTest {
     int asked = nodes.leading() % 3 + 1;
     String tokens = "\"line\"\n".repeat(300_000);
 
-    nodes.nodes(asked).shareTokens("", tokens);
+    nodes.nodes(asked).controller().shareTokens("", tokens);
 
     eventually(
         () -> {
           for (int node : ALL) {
-            assertThat(nodes.nodes(node).view().tokens().equals(tokens)).isTrue();
+            assertThat(nodes.nodes(node).quorum().view().tokens().equals(tokens)).isTrue();
           }
         });
   }

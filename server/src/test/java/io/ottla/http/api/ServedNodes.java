@@ -97,7 +97,7 @@ final class ServedNodes implements AutoCloseable {
     }
 
     void close() throws IOException {
-      deployment.nodes().ifPresent(Nodes::stepDown);
+      deployment.nodes().ifPresent(local -> local.quorum().stepDown());
       deployment.endWaits();
       server.stop();
       useCases.close();
@@ -170,7 +170,7 @@ final class ServedNodes implements AutoCloseable {
   int leading() {
     while (true) {
       for (Map.Entry<Integer, Node> each : running.entrySet()) {
-        if (each.getValue().deployment().nodes().orElseThrow().isLeading()) {
+        if (each.getValue().deployment().nodes().orElseThrow().quorum().isLeading()) {
           return each.getKey();
         }
       }
@@ -192,7 +192,7 @@ final class ServedNodes implements AutoCloseable {
         .pollDelay(Duration.ZERO)
         .until(
             () -> {
-              nodes(leading()).handTo(node);
+              nodes(leading()).quorum().handTo(node);
               return leading() == node;
             });
   }

@@ -82,7 +82,7 @@ class RelayedRequestsTest {
     }
     Awaitility.await()
         .atMost(SOON)
-        .until(() -> nodes.stream().allMatch(node -> node.leadingNode().isPresent()));
+        .until(() -> nodes.stream().allMatch(node -> node.quorum().leadingNode().isPresent()));
   }
 
   private static HttpServer.Config config() {
@@ -140,8 +140,8 @@ class RelayedRequestsTest {
   }
 
   private Reply handled(Nodes node) {
-    handledBy.add(node.id());
-    return Reply.json(200, new JsonBuffer(8).number(node.id()));
+    handledBy.add(node.members().id());
+    return Reply.json(200, new JsonBuffer(8).number(node.members().id()));
   }
 
   /** Has an answer only when another node leads. The others may elect this one again. */
@@ -150,15 +150,16 @@ class RelayedRequestsTest {
         .atMost(SOON)
         .until(
             () -> {
-              node.stepDown();
-              return node.leadingNode().stream().anyMatch(leading -> leading != node.id());
+              node.quorum().stepDown();
+              return node.quorum().leadingNode().stream()
+                  .anyMatch(leading -> leading != node.members().id());
             });
     return handled(node);
   }
 
   private Reply loseAnswer(Nodes node) {
-    handledBy.add(node.id());
-    node.stepDown();
+    handledBy.add(node.members().id());
+    node.quorum().stepDown();
     throw new CloseConnectionException("The answer is lost.");
   }
 
@@ -173,7 +174,7 @@ class RelayedRequestsTest {
   }
 
   private int leading() {
-    return nodes.getFirst().leadingNode().orElseThrow();
+    return nodes.getFirst().quorum().leadingNode().orElseThrow();
   }
 
   private int following() {
@@ -233,7 +234,7 @@ class RelayedRequestsTest {
   void aRequestIsPassedOnOnlyOnce() throws Exception {
     int other = 6 - leading() - following();
     try (PeerConnection connection =
-            nodes.get(other - 1).open(following(), RequestForwarder.SERVICE);
+            nodes.get(other - 1).transport().open(following(), RequestForwarder.SERVICE);
         RawHttp http = new RawHttp(connection.socket())) {
       DataOutputStream client = new DataOutputStream(connection.socket().getOutputStream());
       client.writeByte(4);

@@ -234,7 +234,7 @@ final class RecoveryModel implements Explorer.Model<Group> {
 
   /**
    * A node learns who has the place of the replaced one, forces that, and closes its links to the
-   * former: {@code Nodes.renewMembers}, {@code NodeLinks}.
+   * former: {@code Membership.renewMembers}, {@code NodeLinks}.
    */
   private void learnOfHeir(Group now, int one, List<Step> steps) {
     Replica replica = now.replica(one);

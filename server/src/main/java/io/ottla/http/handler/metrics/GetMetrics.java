@@ -222,7 +222,7 @@ public final class GetMetrics implements RequestHandler {
     for (Nodes.NodeState node : nodes.states()) {
       String id = Integer.toString(node.id());
       scrape.add(Metric.NODE_LEADS, node.isLeading(), id);
-      if (node.id() != nodes.id()) {
+      if (node.id() != nodes.members().id()) {
         scrape.add(Metric.NODE_UP, node.isUp(), id);
       }
     }

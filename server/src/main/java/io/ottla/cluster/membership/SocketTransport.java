@@ -1,0 +1,39 @@
+package io.ottla.cluster.membership;
+
+import io.ottla.replication.rpc.PeerConnection;
+import io.ottla.replication.rpc.PeerServer;
+import io.ottla.replication.rpc.PeerService;
+import io.ottla.replication.rpc.SocketService;
+import java.io.IOException;
+
+/**
+ * The TCP transport. Service names include the deployment id, so nodes of different deployments
+ * cannot use each other's services. Thread-safe.
+ */
+record SocketTransport(Membership members, NodeStatusPoller poller, PeerServer server)
+    implements PeerTransport {
+  @Override
+  public int id() {
+    return members.id();
+  }
+
+  @Override
+  public PeerConnection open(int node, String name) throws IOException {
+    return poller.open(node, qualified(name));
+  }
+
+  @Override
+  public Runnable offer(String name, PeerService service) {
+    server.serve(qualified(name), service);
+    return () -> server.end(qualified(name));
+  }
+
+  @Override
+  public void serve(String name, SocketService service) {
+    server.serveSockets(qualified(name), service);
+  }
+
+  private String qualified(String name) {
+    return name + "/" + members.deploymentId();
+  }
+}
