@@ -1,0 +1,191 @@
+package io.ottla.cluster.forwarding;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.cluster.membership.BrokersStatus.ClusterWord;
+import io.ottla.cluster.membership.BrokersStatus.LeadWord;
+import io.ottla.cluster.membership.PeerTransport;
+import io.ottla.replication.api.ReplicationGroup;
+import io.ottla.replication.api.ReplicationGroup.Leadership;
+import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.rpc.PeerConnection;
+import io.ottla.replication.rpc.PeerService;
+import io.ottla.replication.rpc.SocketService;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class ForwardingReplicationGroupTest {
+  private static final int GROUP = 1;
+  private static final RoundOutcome APPLIED = new RoundOutcome.Applied(1, "local");
+
+  private final LocalReplica local = new LocalReplica();
+  private final UnreachablePeers peers = new UnreachablePeers();
+  private ForwardingReplicationGroup.LeadershipCheck check = (_, _) -> true;
+  private final ForwardingReplicationGroup group =
+      new ForwardingReplicationGroup(
+          local, (since, timeout) -> check.await(since, timeout), peers, "leader");
+
+  @Test
+  void aLocalLeaderReceivesProposalsDirectly() throws Exception {
+    local.elect(1);
+
+    assertThat(submit(1)).isEqualTo(APPLIED);
+    assertThat(group.leadingNode()).hasValue(1);
+    assertThat(peers.attempts).isEmpty();
+  }
+
+  @Test
+  void aProposalForAnUnreachableLeaderIsTriedOnceAndNotAppended() throws Exception {
+    group.hear(Map.of(2, leader(2, 1)));
+
+    assertThat(submit(1)).isInstanceOf(RoundOutcome.NotAppended.class);
+    assertThat(peers.attempts).containsExactly("2/leader");
+  }
+
+  @Test
+  void aProposalOfAnOlderTermIsNotForwarded() throws Exception {
+    group.hear(Map.of(2, leader(2, 2)));
+
+    assertThat(submit(1)).isInstanceOf(RoundOutcome.NotAppended.class);
+    assertThat(peers.attempts).isEmpty();
+  }
+
+  @Test
+  void theHighestReportedTermWinsInEitherOrder() {
+    group.hear(new TreeMap<>(Map.of(2, leader(2, 2), 3, leader(3, 1))));
+    assertThat(group.leadingNode()).hasValue(2);
+
+    group.hear(new TreeMap<>(Map.of(2, leader(2, 3), 3, leader(3, 4))));
+    assertThat(group.leadingNode()).hasValue(3);
+  }
+
+  @Test
+  void olderLeadersStayFencedWhenTheNewestStopsReporting() {
+    local.elect(1);
+    group.hear(Map.of(3, leader(3, 3)));
+
+    group.hear(Map.of(2, leader(2, 2)));
+
+    assertThat(group.leadership()).isEmpty();
+    assertThat(group.provesLead(0, true)).isFalse();
+  }
+
+  @Test
+  void aNewerLocalLeaderReplacesARemoteOne() {
+    group.hear(Map.of(2, leader(2, 1)));
+
+    local.elect(2);
+    group.hear(Map.of(2, leader(2, 1)));
+
+    assertThat(group.leadership()).contains(new Leadership(1, 2));
+    assertThat(group.isLedElsewhere()).isFalse();
+  }
+
+  @Test
+  void localLeadershipIsConfirmedOnlyByAQuorum() {
+    local.elect(1);
+    assertThat(group.provesLead(0, true)).isTrue();
+
+    check = (_, _) -> false;
+    assertThat(group.provesLead(0, true)).isFalse();
+  }
+
+  @Test
+  void aLeaderThatIsDeposedDuringTheCheckIsNotConfirmed() {
+    local.elect(1);
+    check =
+        (_, _) -> {
+          group.hear(Map.of(2, leader(2, 2)));
+          return true;
+        };
+
+    assertThat(group.provesLead(0, true)).isFalse();
+  }
+
+  @Test
+  void listenersAreNotifiedOfARemoteLeader() throws InterruptedException {
+    var notified = new CountDownLatch(1);
+    group.onLeadershipChange(notified::countDown);
+
+    group.hear(Map.of(2, leader(2, 1)));
+
+    assertThat(notified.await(30, TimeUnit.SECONDS)).isTrue();
+  }
+
+  private RoundOutcome submit(long term) throws Exception {
+    return group.submit(term, ByteBuffer.allocate(1)).get(30, TimeUnit.SECONDS);
+  }
+
+  private static ClusterWord leader(int broker, long term) {
+    return new ClusterWord(
+        Optional.empty(),
+        Map.of(GROUP, new LeadWord(broker, term, Optional.empty())),
+        Map.of(),
+        Map.of());
+  }
+
+  private static final class LocalReplica implements ReplicationGroup {
+    private final List<Runnable> listeners = new ArrayList<>();
+    private Optional<Leadership> leadership = Optional.empty();
+
+    void elect(long term) {
+      leadership = Optional.of(new Leadership(1, term));
+      listeners.forEach(Runnable::run);
+    }
+
+    @Override
+    public int number() {
+      return GROUP;
+    }
+
+    @Override
+    public Optional<Leadership> leadership() {
+      return leadership;
+    }
+
+    @Override
+    public CompletableFuture<RoundOutcome> submit(long term, ByteBuffer payload) {
+      boolean isLeader = leadership.filter(leader -> leader.term() == term).isPresent();
+      return CompletableFuture.completedFuture(
+          isLeader ? APPLIED : new RoundOutcome.NotAppended("not the leader"));
+    }
+
+    @Override
+    public void onLeadershipChange(Runnable listener) {
+      listeners.add(listener);
+    }
+  }
+
+  private static final class UnreachablePeers implements PeerTransport {
+    final List<String> attempts = new CopyOnWriteArrayList<>();
+
+    @Override
+    public int id() {
+      return 1;
+    }
+
+    @Override
+    public PeerConnection open(int node, String name) throws IOException {
+      attempts.add(node + "/" + name);
+      throw new IOException("unreachable");
+    }
+
+    @Override
+    public Runnable offer(String name, PeerService service) {
+      return () -> {};
+    }
+
+    @Override
+    public void serve(String name, SocketService service) {}
+  }
+}

@@ -1,0 +1,171 @@
+package io.ottla.cluster.membership;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.cluster.directory.identity.FeatureLevel;
+import io.ottla.cluster.directory.identity.NodeFile;
+import io.ottla.cluster.directory.identity.NodeIncarnations;
+import io.ottla.cluster.placement.BrokerName;
+import io.ottla.cluster.placement.NodeCapacity;
+import io.ottla.cluster.placement.TopologyCommand;
+import io.ottla.cluster.placement.TopologyCommand.AddNode;
+import io.ottla.cluster.placement.TopologyCommand.RemakeBroker;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class PlacementControllerTest {
+  private static final int LOST_AFTER_SECONDS = 60;
+  private static final String ADDRESS = "node-1:7000";
+  private static final UUID NEW_NODE = new UUID(0, 99);
+
+  private final PlacementController controller =
+      new PlacementController(Duration.ofSeconds(LOST_AFTER_SECONDS), 0);
+  private final Map<Integer, NodeStatus> statuses =
+      new HashMap<>(Map.of(1, member(1), 2, member(2), 3, member(3), 4, member(4)));
+  private List<NodeStatus> waiting = List.of();
+  private DeploymentView view = DeploymentView.EMPTY;
+  private boolean isController = true;
+  private boolean isInSync = true;
+  private long nowNanos;
+
+  @Test
+  void aWaitingNodeIsAdmittedWithTheNextId() {
+    waiting = List.of(status(NEW_NODE, NodeFile.NONE, ADDRESS));
+
+    assertThat(stepAfter(1)).contains(new AddNode(5, NEW_NODE));
+  }
+
+  @Test
+  void onlyAnInSyncControllerIssuesCommands() {
+    waiting = List.of(status(NEW_NODE, NodeFile.NONE, ADDRESS));
+
+    isController = false;
+    assertThat(stepAfter(1)).isEmpty();
+
+    isController = true;
+    isInSync = false;
+    assertThat(stepAfter(1)).isEmpty();
+  }
+
+  @Test
+  void admissionWaitsUntilAMissingMemberIsRemovedAndDoesNotReuseItsId() {
+    waiting = List.of(status(NEW_NODE, NodeFile.NONE, ADDRESS));
+    statuses.remove(4);
+    assertThat(stepAfter(1)).isEmpty();
+
+    commit(new TopologyCommand.RemoveNode(4));
+
+    assertThat(stepAfter(1)).contains(new AddNode(5, NEW_NODE));
+  }
+
+  @Test
+  void aNodeThatJoinsAnotherDeploymentIsNotAdmitted() {
+    waiting = List.of(status(NEW_NODE, NodeFile.NONE, "elsewhere:7000"));
+
+    assertThat(stepAfter(1)).isEmpty();
+  }
+
+  @Test
+  void aNodeBelowTheFeatureLevelIsNotAdmitted() {
+    waiting = List.of(status(NEW_NODE, NodeFile.NONE, ADDRESS));
+    commit(new TopologyCommand.RaiseLevel(FeatureLevel.NEWEST + 1));
+
+    assertThat(stepAfter(1)).isEmpty();
+  }
+
+  @Test
+  void aVoterIsRebuiltElsewhereOnlyAfterTheTimeout() {
+    assertNoCommandFor(1);
+    statuses.remove(3);
+
+    assertVoterIsRebuiltAfterAFullTimeout();
+  }
+
+  @Test
+  void aStatusRestartsTheTimeout() {
+    statuses.remove(3);
+    assertNoCommandFor(LOST_AFTER_SECONDS);
+
+    statuses.put(3, member(3));
+    assertNoCommandFor(1);
+    statuses.remove(3);
+
+    assertVoterIsRebuiltAfterAFullTimeout();
+  }
+
+  @Test
+  void aPauseOfTheControllerRestartsTheTimeout() {
+    statuses.remove(3);
+    assertNoCommandFor(LOST_AFTER_SECONDS);
+
+    assertThat(stepAfter(6)).isEmpty();
+
+    assertVoterIsRebuiltAfterAFullTimeout();
+  }
+
+  @Test
+  void aLossOfLeadershipRestartsTheTimeout() {
+    statuses.remove(3);
+    assertNoCommandFor(LOST_AFTER_SECONDS);
+
+    isController = false;
+    assertNoCommandFor(1);
+    isController = true;
+    assertNoCommandFor(1);
+
+    assertVoterIsRebuiltAfterAFullTimeout();
+  }
+
+  private void assertVoterIsRebuiltAfterAFullTimeout() {
+    assertNoCommandFor(LOST_AFTER_SECONDS);
+    var voter = new BrokerName(BrokerName.VOTERS, 3);
+    assertThat(stepAfter(1)).contains(new RemakeBroker(voter, 4, view.topology().cellOf(voter)));
+  }
+
+  private void assertNoCommandFor(int seconds) {
+    for (int second = 1; second <= seconds; second++) {
+      assertThat(stepAfter(1)).as("second %d", second).isEmpty();
+    }
+  }
+
+  private Optional<TopologyCommand> stepAfter(int seconds) {
+    nowNanos += TimeUnit.SECONDS.toNanos(seconds);
+    return controller.step(
+        new PlacementController.Observation(
+            isController, isInSync, view, List.of(1, 2, 3, 4), statuses, waiting, List.of(ADDRESS)),
+        nowNanos);
+  }
+
+  private void commit(TopologyCommand command) {
+    view = view.with(view.topology().after(command, 1));
+  }
+
+  private static NodeStatus member(int id) {
+    return status(new UUID(0, id), new UUID(1, 1), ADDRESS);
+  }
+
+  private static NodeStatus status(UUID node, UUID deployment, String join) {
+    return new NodeStatus(
+        node,
+        deployment,
+        List.of(),
+        List.of(),
+        NodeIncarnations.none(node),
+        List.of(join),
+        List.of(),
+        "",
+        new QuorumStatus(
+            0, OptionalLong.of(0), 0, Set.of(), FeatureLevel.FIRST, FeatureLevel.NEWEST),
+        MigrationStatus.NONE,
+        0,
+        new BrokersStatus(new NodeCapacity("", 100, 100, 10), Map.of()));
+  }
+}
