@@ -8,14 +8,13 @@ import io.ottla.state.partition.DataCommand.OfTransaction;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.transaction.TransactionCommand;
-import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
  * A data group of a cluster, through which its partitions are written and read. Its leader may be
- * on another node; the defaults are those of a process that is alone. Thread-safe.
+ * on another node. Thread-safe.
  */
 public interface DataGroup {
   /**
@@ -28,40 +27,25 @@ public interface DataGroup {
   ReplicationGroup replication();
 
   /** Returns the leader, here or on another node, as far as is known. Never blocks. */
-  default Optional<Leadership> leader() {
-    return replication().leadership();
-  }
+  Optional<Leadership> leader();
 
   /**
    * Returns the node that is known to lead the group; empty in a process that is alone. Never
    * blocks.
    */
-  default OptionalInt leadingNode() {
-    return OptionalInt.empty();
-  }
+  OptionalInt leadingNode();
 
   /** Returns whether another node is known to lead the group. Never blocks. */
-  default boolean isLedElsewhere() {
-    return false;
-  }
+  boolean isLedElsewhere();
 
   /**
    * Waits until it is proven that no other node led the group at the time of this call. False if
    * that takes seconds.
    */
-  default boolean provesLead() {
-    return true;
-  }
+  boolean provesLead();
 
   /** Asks the leader; empty if there is none, or if it does not answer within seconds. */
-  default <T> Optional<T> ask(LeaderQuery<T> question) {
-    LeaderReplica led = !question.needsProof() || provesLead() ? ledHere().orElse(null) : null;
-    try {
-      return led == null ? Optional.empty() : Optional.of(question.of(led));
-    } catch (IOException e) {
-      return Optional.empty();
-    }
-  }
+  <T> Optional<T> ask(LeaderQuery<T> question);
 
   /**
    * Returns the accumulator that gathers concurrent appends into rounds, and sends them to the
@@ -85,16 +69,12 @@ public interface DataGroup {
    * Returns a reader that has all that was acked before this {@link System#nanoTime}. So one proof
    * serves a whole request. Later appends show once they wake a {@link PartitionWaiters waiter}.
    */
-  default Optional<PartitionReader> leaderReader(long sinceNanos) {
-    return leaderReader();
-  }
+  Optional<PartitionReader> leaderReader(long sinceNanos);
 
   /**
    * Returns that reader only if it needs no wait. Otherwise it begins the proof, for a later call.
    */
-  default Optional<PartitionReader> provenReader(long sinceNanos) {
-    return leaderReader();
-  }
+  Optional<PartitionReader> provenReader(long sinceNanos);
 
   /**
    * Returns a reader of the most advanced running replica that is sure of its state. It serves
@@ -116,9 +96,7 @@ public interface DataGroup {
    * few of the group's brokers have space, but enough would have it with free disks. Usually empty;
    * cheap to call.
    */
-  default Optional<String> shortage() {
-    return Optional.empty();
-  }
+  Optional<String> shortage();
 
   /**
    * Returns the group's leading replica if it is in this process; the leader's duties read it.

@@ -39,9 +39,7 @@ public interface ServingCluster {
    * Returns whether the view has something, or certainly lacks it. Only the second needs a proof.
    * The caller reads the view after this.
    */
-  default boolean knows(Predicate<ClusterView> has) {
-    return has.test(view()) || provesView();
-  }
+  boolean knows(Predicate<ClusterView> has);
 
   /**
    * Waits until it is proven that the view holds every change that was confirmed before this call,
@@ -50,9 +48,7 @@ public interface ServingCluster {
    *
    * @return false if that cannot be proven within seconds
    */
-  default boolean provesView() {
-    return viewIsCurrent();
-  }
+  boolean provesView();
 
   /**
    * Waits until each group that still has its leader here is proven to have had it at most {@code
@@ -60,29 +56,21 @@ public interface ServingCluster {
    *
    * @return false if some leader here was neither proven nor deposed within seconds
    */
-  default boolean provesLeaders(Duration age) throws InterruptedException {
-    return true;
-  }
+  boolean provesLeaders(Duration age) throws InterruptedException;
 
   /** Returns whether the cluster is on several nodes. */
-  default boolean isSpread() {
-    return false;
-  }
+  boolean isSpread();
 
   /**
    * Returns whether this process answers administrators: it is alone, or it leads the deployment.
    */
-  default boolean isAdministeredHere() {
-    return true;
-  }
+  boolean isAdministeredHere();
 
   /** Returns the data groups, number 1 first. */
   List<? extends DataGroup> dataGroups();
 
   /** Returns the number of data groups with a replica in this process. */
-  default int dataGroupsHere() {
-    return dataGroups().size();
-  }
+  int dataGroupsHere();
 
   /** Returns the data group of this number, from 1. */
   default DataGroup dataGroup(int number) {
@@ -93,9 +81,7 @@ public interface ServingCluster {
    * Returns the data group that has a partition now. After a split, that may be another one than an
    * older {@code topic} names.
    */
-  default DataGroup dataGroup(Topic topic, int partition) {
-    return dataGroup(topic.groupOfPartition().get(partition));
-  }
+  DataGroup dataGroup(Topic topic, int partition);
 
   /**
    * Returns whether it is proven that a partition belongs to this group. Only then does it count
@@ -109,17 +95,13 @@ public interface ServingCluster {
    * Returns the number of data groups that coordinate consumer groups: those with which the cluster
    * began.
    */
-  default int coordinators() {
-    return dataGroups().size();
-  }
+  int coordinators();
 
   /**
    * Returns whether the split into so many data groups is known to be over, so that nobody needs
    * its seeds. Never blocks.
    */
-  default boolean hasFinishedSplit(int size) {
-    return false;
-  }
+  boolean hasFinishedSplit(int size);
 
   /**
    * Returns the readers and coordinators that wait for a partition to grow or for a change of
@@ -134,9 +116,7 @@ public interface ServingCluster {
   ServiceResult<MetadataResult> submit(MetadataCommand command, Duration timeout);
 
   /** Returns where Kafka's clients find the brokers; empty if the cluster is not served to them. */
-  default Optional<KafkaEndpoints> entrances() {
-    return Optional.empty();
-  }
+  Optional<KafkaEndpoints> entrances();
 
   /** Returns the brokers of the cluster as Kafka's clients find them, number 1 first. */
   default List<BrokerEndpoint> endpoints() {
@@ -159,14 +139,10 @@ public interface ServingCluster {
   }
 
   /** Returns whether a request in this process restores topics of the cluster. */
-  default boolean isRestoredHere() {
-    return false;
-  }
+  boolean isRestoredHere();
 
   /** Returns the bounds for the memory of consumers and their groups. */
-  default GroupMemoryLimit groupRoom() {
-    return GroupMemoryLimit.ENDLESS;
-  }
+  GroupMemoryLimit groupRoom();
 
   /** Returns the number of ids that the partitions of one data group may remember together. */
   int mostIds();
@@ -175,9 +151,7 @@ public interface ServingCluster {
    * Returns the part of their memory that the queues of this process would use with so many more
    * runs in each replica; 1 is all of it.
    */
-  default double queueMemoryUsed(int moreRuns) {
-    return 0;
-  }
+  double queueMemoryUsed(int moreRuns);
 
   /**
    * Returns whether more runs of delayed events fit. They may fill half of the memory of queues,
@@ -191,12 +165,8 @@ public interface ServingCluster {
    * Returns whether all nodes are known to read the formats of transactions. Until then there is
    * none. Never blocks.
    */
-  default boolean allowsTransactions() {
-    return true;
-  }
+  boolean allowsTransactions();
 
   /** Makes {@link #allowsTransactions} true, or returns why that is not possible now. */
-  default Optional<ServiceError> allowTransactions() {
-    return Optional.empty();
-  }
+  Optional<ServiceError> allowTransactions();
 }

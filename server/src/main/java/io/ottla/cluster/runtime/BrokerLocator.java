@@ -7,18 +7,11 @@ import io.ottla.cluster.listener.AdvertisedAddress;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.membership.BrokerControl.BrokerAction;
-import io.ottla.cluster.membership.BrokersStatus;
-import io.ottla.cluster.membership.BrokersStatus.BrokerWord;
-import io.ottla.cluster.membership.BrokersStatus.ClusterWord;
 import io.ottla.cluster.membership.NodeAddress;
-import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.membership.PartitionExtents.ReplicaExtent;
-import io.ottla.cluster.placement.BrokerAssignment;
-import io.ottla.cluster.placement.BrokerName;
-import io.ottla.cluster.placement.Reassignment;
-import io.ottla.cluster.placement.Topology;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaStatus;
+import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.state.partition.DataGroupStateMachine;
 import io.ottla.state.partition.PartitionId;
@@ -31,48 +24,40 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 
 /**
  * Knows where each broker of a cluster runs, and asks it there. In a deployment of one node, all
  * brokers run in this process. Otherwise, those do whose home is this node. Thread-safe.
  */
-public final class BrokerLocator implements KafkaEndpoints {
+public abstract class BrokerLocator implements KafkaEndpoints {
   /** The longest wait for ports, which are opened within a tenth of a second. */
   private static final Duration OPENING_LIMIT = Duration.ofSeconds(2);
 
-  private final Cluster cluster;
-  private final UUID clusterId;
+  final ClusterMembers members;
+  final BrokerLifeCycle lifeCycle;
+  final ServerAddress own;
   private final List<Broker> here;
   private final ClusterNetwork network;
-  private final Optional<Nodes> nodes;
-  private final ServerAddress own;
+  private final IntFunction<ReplicationGroup> groups;
   private final KafkaPorts kafkaPorts;
 
   /**
-   * Creates the places of a cluster's brokers.
+   * Creates a locator.
    *
-   * @param nodes the nodes over which the brokers are spread; empty if all are in this process
-   * @param own where clients reach this process
-   * @param kafkaPort the choice of ports for Kafka's clients, as {@link KafkaPorts} has it
+   * @param groups returns a group by its number, wherever its leader is
+   * @param own the address at which clients reach this process
    */
   BrokerLocator(
-      Cluster cluster,
-      List<Broker> here,
-      ClusterNetwork network,
-      Optional<Nodes> nodes,
-      ServerAddress own,
-      int kafkaPort) {
-    this.cluster = cluster;
-    this.clusterId = cluster.id();
-    this.network = network;
-    this.nodes = nodes;
+      ClusterComponents components, IntFunction<ReplicationGroup> groups, ServerAddress own) {
+    this.members = components.members();
+    this.lifeCycle = components.lifeCycle();
+    this.here = lifeCycle.brokers();
+    this.network = components.network();
+    this.groups = groups;
     this.own = own;
-    this.kafkaPorts = new KafkaPorts(own.kafka(), kafkaPort);
-    this.here = here;
+    this.kafkaPorts = new KafkaPorts(own.kafka(), components.directories().kafkaPort());
   }
 
   /** Returns the brokers that run in this process. */
@@ -83,74 +68,35 @@ public final class BrokerLocator implements KafkaEndpoints {
   /**
    * Returns the brokers that should run in this process. One that is being handed over should not.
    */
-  public List<Broker> expectedHere() {
-    Topology topology = nodes.map(all -> all.quorum().view().topology()).orElse(Topology.FOUNDED);
-    return cluster.brokers().stream()
-        .filter(this::isHere)
-        .filter(
-            broker ->
-                topology
-                    .moveOf(new BrokerName(clusterId, broker.id()))
-                    .filter(Reassignment::isHanding)
-                    .isEmpty())
-        .toList();
-  }
+  public abstract List<Broker> expectedHere();
 
   /** Returns which failures the cluster survives with its brokers in these places, for a person. */
   public String durability() {
-    boolean maySpareOne = ClusterLayout.toleratedFailures(cluster.brokers().size()) > 0;
-    if (here.size() < cluster.brokers().size()) {
+    boolean maySpareOne = ClusterLayout.toleratedFailures(members.brokers().size()) > 0;
+    if (here.size() < members.brokers().size()) {
       return maySpareOne
           ? "survives the loss of one node with its disk"
           : "survives a crash of a process, and stops while one node is away";
     }
     long directories =
-        cluster.brokers().stream().map(broker -> broker.directory().getParent()).distinct().count();
-    return maySpareOne && directories == cluster.brokers().size()
+        members.brokers().stream().map(broker -> broker.directory().getParent()).distinct().count();
+    return maySpareOne && directories == members.brokers().size()
         ? "survives a crash of the process or the loss of one data directory,"
             + " not the loss of the machine"
         : "survives a crash of the process, not the loss of the disk";
   }
 
   /** Returns whether a broker runs in this process. */
-  public boolean isHere(Broker broker) {
-    return nodes.isEmpty() || nodes.get().members().id() == nodeOf(broker.id());
-  }
+  public abstract boolean isHere(Broker broker);
 
   /** Returns the node that is a broker's home; 1 in a process that is alone. */
-  public int nodeOf(int broker) {
-    return nodes
-        .map(all -> all.quorum().view().topology().home(new BrokerName(clusterId, broker)).node())
-        .orElse(1);
-  }
-
-  private Optional<BrokerWord> wordOf(Broker broker) {
-    Nodes all = nodes.orElseThrow();
-    BrokerName name = new BrokerName(clusterId, broker.id());
-    BrokerAssignment home = all.quorum().view().topology().home(name);
-    return Optional.ofNullable(all.members().brokersWords().get(home.node()))
-        .flatMap(word -> word.broker(name, home));
-  }
+  public abstract int nodeOf(int broker);
 
   /** Returns whether a broker runs and has everything, wherever it is. */
-  public boolean isWhole(Broker broker) {
-    return isHere(broker)
-        ? broker.state() == BrokerState.RUNNING && catchingUp(broker).isEmpty()
-        : wordOf(broker).filter(BrokerWord::isWhole).isPresent();
-  }
+  public abstract boolean isWhole(Broker broker);
 
   /** Returns the state of a broker, wherever it runs. */
-  public BrokerState stateOf(Broker broker) {
-    if (isHere(broker)) {
-      return broker.state();
-    }
-    if (wordOf(broker).filter(BrokerWord::runs).isPresent()) {
-      return BrokerState.RUNNING;
-    }
-    boolean isNodeUp =
-        nodes.flatMap(all -> all.members().addressOf(nodeOf(broker.id()))).isPresent();
-    return isNodeUp ? BrokerState.STOPPED : BrokerState.UNREACHABLE;
-  }
+  public abstract BrokerState stateOf(Broker broker);
 
   /**
    * Returns the groups of which a broker does not have everything yet. Until it does, the loss of
@@ -170,82 +116,33 @@ public final class BrokerLocator implements KafkaEndpoints {
   }
 
   /** Returns the address at which clients reach a broker now. */
-  public NodeAddress addressOf(Broker broker) {
-    return isHere(broker)
-        ? new NodeAddress(own.host(), own.port())
-        : nodes
-            .flatMap(all -> all.members().addressOf(nodeOf(broker.id())))
-            .orElseGet(() -> new NodeAddress(broker.identity().host(), broker.identity().port()));
-  }
+  public abstract NodeAddress addressOf(Broker broker);
 
   @Override
   public KafkaPorts ports() {
     return kafkaPorts;
   }
 
-  @Override
-  public int shownAs(int broker) {
-    return nodes.isPresent() || kafkaPorts.isOneForAll(cluster.brokers().size())
-        ? nodeOf(broker)
-        : broker;
-  }
-
-  @Override
-  public List<Integer> runningHere() {
-    if (nodes.isPresent()) {
-      return List.of(nodes.get().members().id());
-    }
-    return here.stream()
-        .filter(broker -> broker.state() == BrokerState.RUNNING)
-        .map(broker -> shownAs(broker.id()))
-        .distinct()
-        .toList();
-  }
-
   /** Returns the ids of the brokers of other nodes that are known to run and to have everything. */
   Set<Integer> wholeElsewhere() {
-    return cluster.brokers().stream()
+    return members.brokers().stream()
         .filter(broker -> !isHere(broker) && catchingUp(broker).isEmpty())
         .map(Broker::id)
         .collect(Collectors.toSet());
   }
 
-  @Override
-  public List<BrokerEndpoint> endpoints() {
-    if (nodes.isPresent()) {
-      Map<Integer, BrokersStatus> words = nodes.get().members().brokersWords();
-      return nodes.get().members().ids().stream().map(node -> endpointOfNode(node, words)).toList();
-    }
-    return cluster.brokers().stream().map(this::endpointOf).distinct().toList();
-  }
-
   /** Returns a broker as Kafka's clients find it. */
-  public BrokerEndpoint endpointOf(Broker broker) {
-    int id = shownAs(broker.id());
-    return nodes
-        .map(all -> endpointOfNode(id, all.members().brokersWords()))
-        .orElseGet(() -> endpointHere(id));
-  }
+  public abstract BrokerEndpoint endpointOf(Broker broker);
 
-  BrokerEndpoint endpointHere(int id) {
-    AdvertisedAddress told = kafkaPorts.advertised(nodes.isPresent() ? 0 : id - 1);
+  /** Returns the endpoint of a local listener, given its index among those of this process. */
+  BrokerEndpoint endpointHere(int id, int index) {
+    AdvertisedAddress told = kafkaPorts.advertised(index);
     OptionalInt open = kafkaPorts.portOf(id);
     return new BrokerEndpoint(
         id,
         runningHere().contains(id),
         told.host(),
         open.isPresent() && told.port().isPresent() ? told.port() : open);
-  }
-
-  private BrokerEndpoint endpointOfNode(int node, Map<Integer, BrokersStatus> words) {
-    return node == nodes.orElseThrow().members().id()
-        ? endpointHere(node)
-        : Optional.ofNullable(words.get(node))
-            .flatMap(word -> word.cluster(clusterId))
-            .flatMap(ClusterWord::kafka)
-            .map(
-                there -> new BrokerEndpoint(node, true, there.host(), OptionalInt.of(there.port())))
-            .orElseGet(() -> new BrokerEndpoint(node, false, "", OptionalInt.empty()));
   }
 
   /**
@@ -265,14 +162,9 @@ public final class BrokerLocator implements KafkaEndpoints {
 
   @Override
   public OptionalInt knownLeader(int group) {
-    return cluster.group(group).leadership().stream()
+    return groups.apply(group).leadership().stream()
         .mapToInt(leader -> shownAs(leader.brokerId()))
         .findAny();
-  }
-
-  @Override
-  public OptionalInt controller() {
-    return nodes.map(local -> local.quorum().leadingNode()).orElseGet(() -> knownLeader(0));
   }
 
   /** Waits until Kafka's clients can connect to the brokers here, or until it is known why not. */
@@ -280,27 +172,26 @@ public final class BrokerLocator implements KafkaEndpoints {
     kafkaPorts.await(runningHere(), OPENING_LIMIT);
   }
 
-  /** Stops or starts a broker of another node. Returns why that failed; empty if it is done. */
-  String controlElsewhere(Broker broker, BrokerAction action) {
-    return nodes
-        .orElseThrow()
-        .brokers()
-        .control(nodeOf(broker.id()), clusterId, broker.id(), action);
+  /**
+   * Stops or starts a broker, on this node or another one.
+   *
+   * @return the error message; empty on success
+   */
+  public abstract String control(Broker broker, BrokerAction action);
+
+  final boolean isInSyncLocally(Broker broker) {
+    return broker.state() == BrokerState.RUNNING && catchingUp(broker).isEmpty();
   }
 
   /**
    * Returns a broker's replica of a data group, wherever it is. Empty if the broker belongs to this
    * process, and does not run or has no such replica.
    */
-  public Optional<SegmentSource> replicaOf(Broker broker, int group) {
-    return isHere(broker)
-        ? broker.store(group).map(DataGroupStateMachine::reader)
-        : Optional.of(nodes.orElseThrow().brokers().replica(nodeOf(broker.id()), clusterId, group));
-  }
+  public abstract Optional<SegmentSource> replicaOf(Broker broker, int group);
 
   /** Returns the other replicas of a data group, wherever they are. Used for repairs. */
   List<SegmentSource> besides(int group, DataGroupStateMachine asking) {
-    return cluster.dataGroup(group).replicas().stream()
+    return members.dataGroup(group).replicas().stream()
         .flatMap(broker -> replicaOf(broker, group).stream())
         .filter(replica -> !replica.equals(asking.reader()))
         .toList();
@@ -329,21 +220,5 @@ public final class BrokerLocator implements KafkaEndpoints {
    * Returns what the brokers of other nodes hold of a topic, or of all topics, by node. Nodes that
    * do not answer are left out.
    */
-  public Map<Integer, List<ReplicaExtent>> heldElsewhere(Optional<UUID> topicId) {
-    Map<Integer, List<ReplicaExtent>> held = new ConcurrentHashMap<>();
-    if (nodes.isPresent()) {
-      Nodes all = nodes.get();
-      try (ExecutorService each = Executors.newVirtualThreadPerTaskExecutor()) {
-        cluster.brokers().stream()
-            .filter(broker -> !isHere(broker))
-            .map(broker -> nodeOf(broker.id()))
-            .distinct()
-            .forEach(
-                node ->
-                    each.execute(
-                        () -> held.put(node, all.brokers().extents(node, clusterId, topicId))));
-      }
-    }
-    return held;
-  }
+  public abstract Map<Integer, List<ReplicaExtent>> heldElsewhere(Optional<UUID> topicId);
 }

@@ -1,6 +1,7 @@
 package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.api.LeaderOffsets;
+import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.membership.NodeAddress;
 import io.ottla.state.group.decision.LogBounds;
@@ -40,7 +41,7 @@ import java.util.UUID;
 final class CatalogRows {
   private CatalogRows() {}
 
-  static CatalogSnapshot of(Cluster cluster) {
+  static CatalogSnapshot of(ServingCluster cluster, ClusterMembers members, BrokerLocator locator) {
     ClusterView view = cluster.view();
     UUID clusterId = cluster.id();
     List<TopicRow> topics = new ArrayList<>();
@@ -48,12 +49,12 @@ final class CatalogRows {
     for (Topic topic : view.topics()) {
       topics.add(topic(clusterId, topic));
       for (int partition = 0; partition < topic.partitions(); partition++) {
-        partitions.add(partition(cluster, topic, partition));
+        partitions.add(partition(members, topic, partition));
       }
     }
     List<ConsumerGroupRow> groupRows = new ArrayList<>();
     List<OffsetCommitmentRow> commits = new ArrayList<>();
-    for (ClusterDataGroup dataGroup : cluster.dataGroups()) {
+    for (ClusterDataGroup dataGroup : members.dataGroups()) {
       Optional<GroupView> groups =
           dataGroup.ledHere().<GroupView>map(LeaderReplica::groups).or(() -> anyGroups(dataGroup));
       for (Group group : groups.map(GroupView::groups).orElse(List.of())) {
@@ -66,8 +67,8 @@ final class CatalogRows {
       }
     }
     return new CatalogSnapshot(
-        List.of(cluster(cluster.identity())),
-        cluster.brokers().stream().map(broker -> broker(cluster, broker)).toList(),
+        List.of(cluster(members.identity())),
+        members.brokers().stream().map(broker -> broker(members, locator, broker)).toList(),
         topics,
         partitions,
         view.producers().stream()
@@ -99,15 +100,15 @@ final class CatalogRows {
         identity.createdAtMs());
   }
 
-  private static BrokerRow broker(Cluster cluster, Broker broker) {
-    NodeAddress address = cluster.places().addressOf(broker);
+  private static BrokerRow broker(ClusterMembers members, BrokerLocator locator, Broker broker) {
+    NodeAddress address = locator.addressOf(broker);
     return new BrokerRow(
         broker.id(),
-        cluster.id(),
+        members.identity().clusterId(),
         address.host(),
         address.port(),
-        cluster.places().stateOf(broker).name().toLowerCase(Locale.ROOT),
-        ClusterLayout.directory(cluster.identity(), broker.id()),
+        locator.stateOf(broker).name().toLowerCase(Locale.ROOT),
+        ClusterLayout.directory(members.identity(), broker.id()),
         broker.identity().createdAtMs());
   }
 
@@ -128,8 +129,8 @@ final class CatalogRows {
         topic.createdAtMs());
   }
 
-  private static PartitionRow partition(Cluster cluster, Topic topic, int partition) {
-    ClusterDataGroup group = cluster.dataGroup(topic.groupOfPartition().get(partition));
+  private static PartitionRow partition(ClusterMembers members, Topic topic, int partition) {
+    ClusterDataGroup group = members.dataGroup(topic.groupOfPartition().get(partition));
     var leadership = group.leader();
     return new PartitionRow(
         topic.id(),

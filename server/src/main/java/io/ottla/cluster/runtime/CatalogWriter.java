@@ -5,7 +5,10 @@ import io.ottla.platform.concurrent.Loop;
 import io.ottla.platform.concurrent.WakeupSignal;
 import io.ottla.storage.catalog.CatalogSnapshot;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * Writes the SQL view of a cluster into the catalog of each running broker, with a short delay. It
@@ -16,19 +19,31 @@ import java.util.concurrent.TimeUnit;
 final class CatalogWriter implements AutoCloseable {
   private static final Duration IDLE = Duration.ofSeconds(1);
 
-  private final Cluster cluster;
+  private final String clusterName;
+  private final List<Broker> localBrokers;
+
+  /** Returns empty while the cluster has no metadata to show. */
+  private final Supplier<Optional<CatalogSnapshot>> snapshots;
+
   private final Duration interval;
   private final WakeupSignal nudge;
   private volatile boolean closed;
 
-  CatalogWriter(Cluster cluster, Duration interval, IdleTracker activity) {
+  CatalogWriter(
+      String clusterName,
+      List<Broker> localBrokers,
+      Supplier<Optional<CatalogSnapshot>> snapshots,
+      Duration interval,
+      IdleTracker activity) {
     this.nudge = new WakeupSignal(activity);
-    this.cluster = cluster;
+    this.clusterName = clusterName;
+    this.localBrokers = localBrokers;
+    this.snapshots = snapshots;
     this.interval = interval;
   }
 
   void start() {
-    Loop.on(Thread.ofPlatform().daemon(), "catalog-" + cluster.name(), this::turn).start();
+    Loop.on(Thread.ofPlatform().daemon(), "catalog-" + clusterName, this::turn).start();
   }
 
   /** Reports a change of the data that the catalog shows. Never blocks. */
@@ -38,14 +53,17 @@ final class CatalogWriter implements AutoCloseable {
 
   private boolean turn() throws InterruptedException {
     nudge.await(IDLE);
-    if (!closed && cluster.hasView()) {
-      CatalogSnapshot snapshot = CatalogRows.of(cluster);
-      for (Broker broker : cluster.places().here()) {
-        broker.catalog().ifPresent(catalog -> catalog.project(snapshot));
-      }
+    if (!closed) {
+      snapshots.get().ifPresent(this::write);
     }
     TimeUnit.NANOSECONDS.sleep(interval.toNanos());
     return !closed;
+  }
+
+  private void write(CatalogSnapshot snapshot) {
+    for (Broker broker : localBrokers) {
+      broker.catalog().ifPresent(catalog -> catalog.project(snapshot));
+    }
   }
 
   @Override

@@ -5,18 +5,13 @@ import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.PartitionHolds;
 import io.ottla.cluster.api.PartitionWaiters;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.append.Accumulator;
-import io.ottla.cluster.append.AccumulatorLimits;
 import io.ottla.cluster.directory.identity.BrokerDirectories;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor.Level;
 import io.ottla.cluster.directory.space.Shortage;
-import io.ottla.cluster.forwarding.ClusterLeaders;
 import io.ottla.cluster.maintenance.MaintenanceTasks;
 import io.ottla.cluster.maintenance.ScrubThrottler;
-import io.ottla.cluster.membership.BrokerControl.BrokerAction;
-import io.ottla.cluster.membership.BrokersStatus;
 import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.platform.disk.Descriptors;
 import io.ottla.platform.disk.Disk;
@@ -24,8 +19,6 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
-import io.ottla.replication.api.GroupSpec;
-import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.replication.transport.RaftBrokerConfig;
 import io.ottla.state.group.decision.GroupMemoryLimit;
@@ -40,17 +33,16 @@ import io.ottla.state.partition.DataGroupStateMachine;
 import io.ottla.state.partition.PartitionDirectories;
 import io.ottla.state.producer.ProducerMemory;
 import io.ottla.state.queue.QueueTable;
+import io.ottla.storage.catalog.CatalogSnapshot;
 import io.ottla.storage.segment.OpenFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /**
  * A cluster of this process, with its brokers and groups. Its threads keep them in the state that
@@ -63,7 +55,6 @@ import java.util.stream.Stream;
  */
 public final class Cluster implements ServingCluster {
   private static final Duration INITIALIZING_LIMIT = Duration.ofSeconds(5);
-  private static final Duration PROOF_LIMIT = Duration.ofSeconds(2);
 
   private final BrokerSettings settings;
   private final ClusterContext context;
@@ -84,19 +75,9 @@ public final class Cluster implements ServingCluster {
   private final BrokerMonitor brokerWatch;
   private final RecurringTask leaderLog;
 
-  /** These three are empty in a process that is alone. */
-  private final Optional<ClusterLeaders> leaders;
-
-  private final Optional<MultiNodeBrokers> spread;
-  private final Optional<MultiNodeCluster> onNodes;
+  private final ClusterMembers members;
+  private final ClusterMode mode;
   private volatile boolean restoredHere;
-
-  /** A split replaces this and the two lists, under the monitor, unless the cluster is closing. */
-  private volatile ClusterIdentity identity;
-
-  private volatile List<Broker> brokers;
-  private volatile List<ClusterDataGroup> dataGroups;
-  private boolean isClosing;
 
   private Cluster(
       ClusterIdentity identity,
@@ -104,41 +85,24 @@ public final class Cluster implements ServingCluster {
       ScrubThrottler scrubPace,
       BrokerDirectories homes,
       ClusterNetwork network) {
-    this.identity = identity;
+    this.members = new ClusterMembers(identity);
     this.homes = homes;
     this.settings = context.settings();
     this.context = context;
     this.clock = context.clock();
     this.network = network;
-    this.onNodes = context.nodes().map(nodes -> new MultiNodeCluster(this, nodes));
     this.upkeep = newUpkeep(scrubPace);
-    this.leaders =
-        context
-            .nodes()
-            .map(
-                nodes ->
-                    new ClusterLeaders(
-                        this,
-                        network,
-                        nodes.transport(),
-                        this::publish,
-                        group -> dataGroup(group).readerHere(),
-                        this::changed));
-    this.metadata = new MetadataGroup(group(0), ClusterView.empty(), view -> changed());
-    this.recovery = new MetadataRecovery(this, metadata, homes);
-    this.brokers = identity.brokers().stream().map(this::newBroker).toList();
+    members.addBrokers(identity.brokers().stream().map(this::newBroker).toList());
     this.lifeCycle = new BrokerLifeCycle(identity.name(), network, this::changed);
+    this.space = new DiskSpaceMonitor(context.disk(), context.reserve(), members.directories());
+    var components =
+        new ClusterComponents(
+            members, network, homes, lifeCycle, space, this::newBroker, this::changed);
+    this.mode = context.newMode().apply(this, components);
+    this.places = mode.locator();
+    this.metadata = mode.metadata();
+    this.recovery = new MetadataRecovery(members, metadata, homes, clock.clock(), this::changed);
     List<Broker> here = lifeCycle.brokers();
-    this.places =
-        new BrokerLocator(
-            this, here, network, context.nodes(), context.address(), homes.kafkaPort());
-    this.spread =
-        context
-            .nodes()
-            .map(nodes -> new MultiNodeBrokers(this, nodes, network, lifeCycle, context.disk()));
-    this.space =
-        new DiskSpaceMonitor(
-            context.disk(), context.reserve(), brokers.stream().map(Broker::directory).toList());
     this.brokerWatch =
         new BrokerMonitor(
             identity.name(),
@@ -149,8 +113,14 @@ public final class Cluster implements ServingCluster {
                 here, this::isSound, network::groups, space, Descriptors::free, System::nanoTime),
             lifeCycle,
             this::changed);
-    this.catalogWriter = new CatalogWriter(this, settings.catalogInterval(), context.activity());
-    this.dataGroups = network.groups().stream().skip(1).map(this::newDataGroup).toList();
+    this.catalogWriter =
+        new CatalogWriter(
+            identity.name(),
+            here,
+            this::catalogSnapshot,
+            settings.catalogInterval(),
+            context.activity());
+    network.groups().stream().skip(1).map(mode::newDataGroup).forEach(members::addDataGroup);
     this.leaderLog = newLeaderLog();
   }
 
@@ -170,89 +140,31 @@ public final class Cluster implements ServingCluster {
             identity.clusterId(), ClusterLayout.groups(identity), context.activity());
 
     Cluster cluster = new Cluster(identity, context, scrubPace, homes, network);
-    network.groups().forEach(cluster::watchLeader);
+    network.groups().forEach(cluster.mode::watchLeader);
     return cluster;
-  }
-
-  private void watchLeader(GroupSpec spec) {
-    group(spec.number()).onLeadershipChange(this::changed);
-    context
-        .nodes()
-        .ifPresent(nodes -> network.group(spec.number()).onLeadershipChange(nodes::tell));
-  }
-
-  /**
-   * Adds the brokers and the data groups of a split, unless they are known. Their homes start them.
-   */
-  void splitInto(ClusterIdentity larger) {
-    if (larger.dataGroups() > identity.dataGroups()) {
-      homes.splitInto(larger, ClusterLayout.groups(larger));
-      extend(larger, larger.brokers().stream().map(this::newBroker).toList());
-      spread.orElseThrow().moves().nudge();
-    }
-  }
-
-  private synchronized void extend(ClusterIdentity larger, List<Broker> all) {
-    int known = brokers.size();
-    if (all.size() <= known || isClosing) {
-      return;
-    }
-    brokers = Stream.concat(brokers.stream(), all.stream().skip(known)).toList();
-    space.extend(brokers.stream().map(Broker::directory).toList());
-    for (GroupSpec spec : ClusterLayout.groups(larger).subList(known + 1, all.size() + 1)) {
-      network.add(spec);
-      leaders.orElseThrow().add(spec);
-      dataGroups = Stream.concat(dataGroups.stream(), Stream.of(newDataGroup(spec))).toList();
-      leaders.orElseThrow().serve(spec.number());
-      watchLeader(spec);
-    }
-    identity = larger;
-  }
-
-  /**
-   * Has the metadata deal the partitions among the groups of a split, if it is led here and has not
-   * done so.
-   */
-  void dealPartitions() {
-    if (view().identity().filter(known -> known.dataGroups() < identity.dataGroups()).isPresent()
-        && network.group(0).leadership().isPresent()) {
-      var _ = submit(new MetadataCommand.SplitCells(identity), INITIALIZING_LIMIT);
-    }
   }
 
   @Override
   public boolean allowsTransactions() {
-    return onNodes.map(MultiNodeCluster::allowsTransactions).orElse(true);
+    return mode.allowsTransactions();
   }
 
   @Override
   public Optional<ServiceError> allowTransactions() {
-    return onNodes.flatMap(MultiNodeCluster::allowTransactions);
+    return mode.allowTransactions();
   }
 
   @Override
   public boolean hasFinishedSplit(int size) {
-    return onNodes.filter(all -> all.hasFinishedSplit(size)).isPresent();
+    return mode.hasFinishedSplit(size);
   }
 
-  /** Returns a group, wherever its leader is. */
-  ReplicationGroup group(int number) {
-    return leaders.isPresent() ? leaders.get().group(number) : network.group(number);
+  ClusterMode mode() {
+    return mode;
   }
 
-  Optional<MultiNodeBrokers> spread() {
-    return spread;
-  }
-
-  /** Takes what the other nodes say. Never blocks. */
-  void hear(Map<Integer, BrokersStatus> words) {
-    leaders.orElseThrow().hear(words);
-  }
-
-  /** The data groups that a view names are there before anybody sees it. */
-  private void publish(ClusterView view) {
-    view.identity().ifPresent(this::splitInto);
-    metadata.publish(view);
+  private Optional<CatalogSnapshot> catalogSnapshot() {
+    return mode.hasView() ? Optional.of(CatalogRows.of(this, members, places)) : Optional.empty();
   }
 
   private RecurringTask newLeaderLog() {
@@ -260,7 +172,8 @@ public final class Cluster implements ServingCluster {
         new LeaderChangeLogger(
             name(),
             network,
-            number -> number > dataGroups.size() ? Optional.empty() : group(number).leadership());
+            number ->
+                number > dataGroups().size() ? Optional.empty() : mode.group(number).leadership());
     return new RecurringTask(
         "leader-log-" + name(), LeaderChangeLogger.PAUSE, context.activity(), log::check);
   }
@@ -289,17 +202,6 @@ public final class Cluster implements ServingCluster {
         settings.maxOpenFilesPerBroker());
   }
 
-  private ClusterDataGroup newDataGroup(GroupSpec spec) {
-    int number = spec.number();
-    return new ClusterDataGroup(
-        number,
-        network.group(number),
-        Accumulator.start(group(number), AccumulatorLimits.production()),
-        spec.memberBrokerIds().stream().map(id -> brokers.get(id - 1)).toList(),
-        leaders.map(all -> all.dataGroup(number)),
-        space);
-  }
-
   /**
    * Starts all brokers in parallel, and then the cluster's own threads. Brokers that cannot start
    * have failed or wait; the others continue.
@@ -307,8 +209,7 @@ public final class Cluster implements ServingCluster {
   void start() {
     clock.start();
     space.look();
-    leaders.ifPresent(all -> all.start(context.nodes().orElseThrow().members().brokersWords()));
-    spread.ifPresentOrElse(MultiNodeBrokers::start, () -> lifeCycle.admit(brokers));
+    mode.start();
     context.clientMemory().add(this);
     recovery.start();
     upkeep.start();
@@ -324,37 +225,37 @@ public final class Cluster implements ServingCluster {
   void initializeIfNew() {
     if (view().identity().isEmpty()
         && network.group(0).leadership().isPresent()
-        && dataGroups.stream()
+        && dataGroups().stream()
             .allMatch(group -> !group.ask(new LeaderQuery.HasPartitions()).orElse(true))) {
-      var _ = submit(new MetadataCommand.InitializeCluster(identity), INITIALIZING_LIMIT);
+      var _ = submit(new MetadataCommand.InitializeCluster(identity()), INITIALIZING_LIMIT);
     }
   }
 
   @Override
   public boolean isSpread() {
-    return context.nodes().isPresent();
+    return mode.isMultiNode();
   }
 
   /** Returns whether a broker runs and has space, as far as that is known here. */
   private boolean isSound(int brokerId) {
-    return places.stateOf(brokers.get(brokerId - 1)) == BrokerState.RUNNING
+    return places.stateOf(brokers().get(brokerId - 1)) == BrokerState.RUNNING
         && space.of(brokerId).level() != Level.BELOW_FLOOR;
   }
 
-  void changed() {
+  private void changed() {
     context.activity().note();
     upkeep.reconciler().nudge();
     catalogWriter.nudge();
     waiters.wakeAll();
-    leaders.ifPresent(ClusterLeaders::changed);
+    mode.changed();
   }
 
   public ClusterIdentity identity() {
-    return identity;
+    return members.identity();
   }
 
   public List<Broker> brokers() {
-    return brokers;
+    return members.brokers();
   }
 
   /** Returns where the brokers run. */
@@ -365,6 +266,11 @@ public final class Cluster implements ServingCluster {
   /** Returns the assignment of directories to brokers. */
   public BrokerDirectories homes() {
     return homes;
+  }
+
+  /** Returns the monitor of the free space on the brokers' disks. */
+  public DiskSpaceMonitor space() {
+    return space;
   }
 
   /** Returns the background tasks of the cluster. */
@@ -387,7 +293,7 @@ public final class Cluster implements ServingCluster {
 
   @Override
   public double queueMemoryUsed(int moreRuns) {
-    long replicas = isSpread() ? 1 : ClusterLayout.replicationFactor(brokers.size());
+    long replicas = mode.localReplicasPerGroup();
     return producerMemory().usedByQueues(replicas * moreRuns * QueueTable.RUN_BYTES);
   }
 
@@ -396,25 +302,14 @@ public final class Cluster implements ServingCluster {
     return producerMemory().mostIds();
   }
 
-  /**
-   * Stops or starts a broker, on this node or another one.
-   *
-   * @return why that is not possible; empty if it is done
-   */
-  public String control(Broker broker, BrokerAction action) {
-    return places.isHere(broker)
-        ? lifeCycle.control(broker, action)
-        : places.controlElsewhere(broker, action);
-  }
-
   @Override
   public UUID id() {
-    return identity.clusterId();
+    return identity().clusterId();
   }
 
   @Override
   public String name() {
-    return identity.name();
+    return identity().name();
   }
 
   @Override
@@ -424,61 +319,48 @@ public final class Cluster implements ServingCluster {
 
   @Override
   public boolean viewIsCurrent() {
-    return !recovery.isPending()
-        && (leaders.isEmpty() ? metadata.isCurrent() : hasView() && leaders.get().viewIsCurrent());
+    return !recovery.isPending() && mode.isViewCurrent();
   }
 
-  /**
-   * A node that was away has an old view, in which a topic may have fewer partitions. So it first
-   * needs one proof.
-   */
   @Override
   public boolean knows(Predicate<ClusterView> has) {
-    return ((leaders.isEmpty() || leaders.get().hasProvenView()) && has.test(view()))
-        || provesView();
+    return (mode.trustsCachedView() && has.test(view())) || provesView();
   }
 
   @Override
   public boolean provesView() {
-    return leaders.isEmpty() ? viewIsCurrent() : leaders.get().provesView() && hasView();
+    return mode.confirmView();
   }
 
   @Override
   public boolean provesLeaders(Duration age) throws InterruptedException {
-    return !isSpread() || network.proveLeaders(System.nanoTime() - age.toNanos(), PROOF_LIMIT);
+    return mode.confirmLeaders(age);
   }
 
   @Override
   public boolean isAdministeredHere() {
-    return context.nodes().map(local -> local.quorum().isLeading()).orElse(true);
-  }
-
-  /**
-   * Returns whether there is a view to show. Where the cluster is not led, it lags a little behind.
-   */
-  boolean hasView() {
-    return isSpread() ? view().identity().isPresent() : viewIsCurrent();
+    return mode.isController();
   }
 
   @Override
   public List<ClusterDataGroup> dataGroups() {
-    return dataGroups;
+    return members.dataGroups();
   }
 
   @Override
   public int dataGroupsHere() {
-    return Math.min(dataGroups.size(), ClusterLayout.CELL_BROKERS * places.here().size());
+    return Math.min(dataGroups().size(), ClusterLayout.CELL_BROKERS * places.here().size());
   }
 
   @Override
   public ClusterDataGroup dataGroup(int number) {
-    return dataGroups.get(number - 1);
+    return members.dataGroup(number);
   }
 
   @Override
   public ClusterDataGroup dataGroup(Topic topic, int partition) {
     Topic now =
-        identity.parents() == 0
+        identity().parents() == 0
             ? topic
             : view().topic(topic.id()).filter(known -> known.hasPartition(partition)).orElse(topic);
     return dataGroup(now.groupOfPartition().get(partition));
@@ -486,7 +368,7 @@ public final class Cluster implements ServingCluster {
 
   @Override
   public int coordinators() {
-    return identity.coordinators();
+    return identity().coordinators();
   }
 
   @Override
@@ -517,7 +399,7 @@ public final class Cluster implements ServingCluster {
 
   /** Holds on all other nodes what is held here, for a minute. */
   public void shareHolds() {
-    onNodes.ifPresent(all -> all.share(holds));
+    mode.propagateHolds(holds);
   }
 
   /** Returns a refusal if there is no memory for so many more partitions. */
@@ -533,8 +415,7 @@ public final class Cluster implements ServingCluster {
     return context
         .clientMemory()
         .submit(this, command, () -> metadata.submit(command, timeout))
-        .then(
-            result -> isSpread() ? onNodes.get().shown(command, result) : ServiceResult.ok(result));
+        .then(result -> mode.awaitVisible(command, result));
   }
 
   private String recovering() {
@@ -565,11 +446,11 @@ public final class Cluster implements ServingCluster {
       reasons.add(
           recovery.isPending() ? recovering() : "cluster " + name() + " is still being created");
     }
-    for (ClusterDataGroup group : dataGroups) {
+    for (ClusterDataGroup group : dataGroups()) {
       group.reasonNotReady().ifPresent(r -> reasons.add("cluster " + name() + ": " + r + why));
     }
     if (!reasons.isEmpty()) {
-      brokers.forEach(broker -> broker.refusal().ifPresent(reasons::add));
+      brokers().forEach(broker -> broker.refusal().ifPresent(reasons::add));
     }
     return reasons;
   }
@@ -579,7 +460,7 @@ public final class Cluster implements ServingCluster {
    * full.
    */
   public Optional<String> shortage() {
-    return dataGroups.stream().flatMap(group -> group.shortage().stream()).findFirst();
+    return dataGroups().stream().flatMap(group -> group.shortage().stream()).findFirst();
   }
 
   /**
@@ -587,7 +468,7 @@ public final class Cluster implements ServingCluster {
    * most {@code limit}. The cluster works before that.
    */
   public void awaitSpreadLeaders(Duration limit) throws InterruptedException {
-    new PreferredLeaderBarrier(network, this).await(limit);
+    new PreferredLeaderBarrier(network, members, mode).await(limit);
   }
 
   /**
@@ -598,25 +479,17 @@ public final class Cluster implements ServingCluster {
     if (lifeCycle.hasEnded()) {
       return;
     }
-    synchronized (this) {
-      isClosing = true;
-    }
+    mode.beginClose();
     recovery.close();
-    spread.ifPresent(own -> own.moves().close());
     brokerWatch.close();
     leaderLog.close();
     catalogWriter.close();
     context.clientMemory().remove(this);
     upkeep.close();
-    dataGroups.forEach(group -> group.accumulator().close());
-    if (!isSpread()) {
-      network.end();
-    }
+    dataGroups().forEach(group -> group.accumulator().close());
     try {
-      lifeCycle.endAll(isSpread());
+      mode.closeBrokers();
     } finally {
-      spread.ifPresent(MultiNodeBrokers::disconnect);
-      leaders.ifPresent(ClusterLeaders::close);
       clock.close();
     }
   }
@@ -651,21 +524,19 @@ public final class Cluster implements ServingCluster {
 
     @Override
     public MetadataStateMachine newMetadata() {
-      return new MetadataStateMachine(
-          Cluster.this::publish,
-          (before, entry) -> leaders.ifPresent(all -> all.applies(before, entry)));
+      return mode.newMetadataReplica();
     }
 
     @Override
     public DataGroupStateMachine newStore(
         int group, PartitionDirectories directories, OpenFiles files) {
-      var distant = dataGroup(group).distant().orElse(null);
       return new DataGroupStateMachine(
           group,
           context.disk(),
           directories,
           files,
-          new StoreListener(waiters, distant, identity.offsetsTopicId(), catalogWriter),
+          mode.partitionListener(
+              group, new StoreListener(waiters, identity().offsetsTopicId(), catalogWriter)),
           context.clientMemory().producerMemory(),
           asking -> places.besides(group, asking));
     }
@@ -677,12 +548,14 @@ public final class Cluster implements ServingCluster {
 
     @Override
     public void brokerFailed(int brokerId) {
-      lifeCycle.failed(brokers.get(brokerId - 1));
+      lifeCycle.failed(brokers().get(brokerId - 1));
     }
   }
 
   /** Returns the broker with this id. */
   public Optional<Broker> broker(int id) {
-    return id >= 1 && id <= brokers.size() ? Optional.of(brokers.get(id - 1)) : Optional.empty();
+    return id >= 1 && id <= brokers().size()
+        ? Optional.of(brokers().get(id - 1))
+        : Optional.empty();
   }
 }

@@ -1,16 +1,16 @@
 package io.ottla.cluster.runtime;
 
+import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.listener.ServerAddress;
-import io.ottla.cluster.membership.Nodes;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.disk.Disk;
-import java.util.Optional;
+import java.util.function.BiFunction;
 
 /**
  * The parts that a cluster is given: its disk, clock, settings, memory bounds and address.
  *
- * @param nodes the nodes over which the brokers are spread; empty if all are in this process
+ * @param newMode creates the mode of a cluster that is still under construction
  */
 record ClusterContext(
     Disk disk,
@@ -20,4 +20,4 @@ record ClusterContext(
     DiskReserve reserve,
     ServerAddress address,
     IdleTracker activity,
-    Optional<Nodes> nodes) {}
+    BiFunction<ServingCluster, ClusterComponents, ClusterMode> newMode) {}

@@ -6,7 +6,6 @@ import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor.Level;
 import io.ottla.cluster.directory.space.Shortage;
-import io.ottla.cluster.forwarding.RemoteDataGroup;
 import io.ottla.replication.RaftBroker;
 import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.api.ReplicationGroup;
@@ -14,30 +13,66 @@ import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.state.partition.DataGroupStateMachine;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionReader;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 
 /**
- * A data group of a cluster. Thread-safe, as it has no state of its own.
- *
- * @param replicas the brokers that have a replica, in this process or elsewhere
- * @param distant the way to other nodes; empty in a process that is alone
+ * The part of a data group that is common to both modes: its replicas, readiness and disk space.
+ * Thread-safe.
  */
-public record ClusterDataGroup(
-    int number,
-    ReplicationGroup replication,
-    Accumulator accumulator,
-    List<Broker> replicas,
-    Optional<RemoteDataGroup> distant,
-    DiskSpaceMonitor space)
-    implements DataGroup {
+public abstract class ClusterDataGroup implements DataGroup {
   /**
    * The longest normal duration of a round, which usually takes milliseconds. Beyond it, a disk or
    * the replication hangs.
    */
   private static final Duration LONGEST_ROUND = Duration.ofSeconds(10);
+
+  private final int number;
+  private final ReplicationGroup replication;
+  private final Accumulator accumulator;
+  private final List<Broker> replicas;
+  private final DiskSpaceMonitor space;
+
+  ClusterDataGroup(
+      int number,
+      ReplicationGroup replication,
+      Accumulator accumulator,
+      List<Broker> replicas,
+      DiskSpaceMonitor space) {
+    this.number = number;
+    this.replication = replication;
+    this.accumulator = accumulator;
+    this.replicas = replicas;
+    this.space = space;
+  }
+
+  @Override
+  public final int number() {
+    return number;
+  }
+
+  @Override
+  public final ReplicationGroup replication() {
+    return replication;
+  }
+
+  @Override
+  public final Accumulator accumulator() {
+    return accumulator;
+  }
+
+  /** Returns the brokers that have a replica, in this process or on other nodes. */
+  public final List<Broker> replicas() {
+    return replicas;
+  }
+
+  /**
+   * Returns whether full disks block large writes, given the numbers of local replicas with and
+   * without free space.
+   */
+  abstract boolean blocksWrites(int withSpace, int full);
 
   /** Returns the reason why nothing can be appended now, as a clause; empty if appends work. */
   Optional<String> reasonNotReady() {
@@ -71,57 +106,16 @@ public record ClusterDataGroup(
         .map(stalled -> " stands still: " + stalled);
   }
 
-  @Override
-  public Optional<PartitionReader> leaderReader() {
-    return distant.isEmpty()
-        ? ledHere().map(LeaderReplica::reader)
-        : leaderReader(System.nanoTime());
-  }
-
-  @Override
-  public Optional<PartitionReader> leaderReader(long sinceNanos) {
-    return reader(sinceNanos, true);
-  }
-
-  @Override
-  public Optional<PartitionReader> provenReader(long sinceNanos) {
-    return reader(sinceNanos, false);
-  }
-
-  private Optional<PartitionReader> reader(long sinceNanos, boolean waits) {
-    return distant.isEmpty() || distant.get().group().provesLead(sinceNanos, waits)
-        ? ledHere().map(LeaderReplica::reader)
-        : distant.get().reader(sinceNanos, waits);
-  }
-
-  @Override
-  public Optional<Leadership> leader() {
-    return distant.isEmpty() ? replication.leadership() : distant.get().group().leadership();
-  }
-
-  @Override
-  public OptionalInt leadingNode() {
-    return distant.isEmpty() ? OptionalInt.empty() : distant.get().group().leadingNode();
-  }
-
-  @Override
-  public boolean isLedElsewhere() {
-    return distant.isPresent() && distant.get().group().isLedElsewhere();
-  }
-
-  @Override
-  public boolean provesLead() {
-    return distant.isEmpty() || distant.get().group().provesLead(System.nanoTime(), true);
-  }
-
-  @Override
-  public <T> Optional<T> ask(LeaderQuery<T> question) {
-    return isLedElsewhere() ? distant.orElseThrow().ask(question) : DataGroup.super.ask(question);
-  }
-
-  @Override
-  public Optional<PartitionReader> mostRecentReader() {
-    return distant.isEmpty() ? readerHere() : Optional.empty();
+  /**
+   * Runs a query on the local leader, after confirming its leadership if the query requires that.
+   */
+  final <T> Optional<T> queryLocally(LeaderQuery<T> query) {
+    LeaderReplica leader = !query.needsProof() || provesLead() ? ledHere().orElse(null) : null;
+    try {
+      return leader == null ? Optional.empty() : Optional.of(query.of(leader));
+    } catch (IOException e) {
+      return Optional.empty();
+    }
   }
 
   /** Returns the most advanced replica in this process that is sure of its state. */
@@ -143,15 +137,11 @@ public record ClusterDataGroup(
     return Optional.ofNullable(best).map(DataGroupStateMachine::reader);
   }
 
-  @Override
-  public Optional<String> shortage() {
-    if (isLedElsewhere()) {
-      return distant.orElseThrow().group().shortageElsewhere();
-    }
+  /** Describes the fullest local disk, if full disks block large writes. */
+  final Optional<String> localShortage() {
     if (space.isRoomy()) {
       return Optional.empty();
     }
-    int majority = replicas.size() / 2 + 1;
     int roomy = 0;
     Broker tightest = null;
     int tight = 0;
@@ -167,11 +157,7 @@ public record ClusterDataGroup(
                 : tightest;
       }
     }
-    if (distant.isPresent()) { // A leader must write, however much space the others have.
-
-      return Optional.ofNullable(tightest).map(this::describe);
-    }
-    return tightest != null && roomy < majority && roomy + tight >= majority
+    return tightest != null && blocksWrites(roomy, tight)
         ? Optional.of(describe(tightest))
         : Optional.empty();
   }
@@ -197,10 +183,8 @@ public record ClusterDataGroup(
             reading(broker).reserveBytes());
   }
 
-  @Override
-  public Optional<LeaderReplica> ledHere() {
-    return (distant.isEmpty() ? replication.leadership() : distant.get().group().ledHere())
-        .flatMap(leader -> broker(leader.brokerId()).flatMap(b -> b.store(number)));
+  final Optional<LeaderReplica> replicaOf(Leadership leader) {
+    return broker(leader.brokerId()).flatMap(broker -> broker.store(number));
   }
 
   private Optional<Broker> broker(int id) {

@@ -13,7 +13,6 @@ import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.maintenance.Reconciler;
 import io.ottla.cluster.maintenance.ScrubThrottler;
 import io.ottla.cluster.membership.NodeAddress;
-import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.placement.NodeCapacity;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.disk.Disk;
@@ -68,19 +67,19 @@ final class ClusterProvisioner {
   private final ClientMemory clientMemory;
   private final ScrubThrottler scrubPace;
   private final IdleTracker activity;
-  private final Optional<Nodes> nodes;
+  private final DeploymentMode mode;
 
   private ClusterProvisioner(
       Deployment.Config config,
       LogDirectories directories,
       ClusterFiles files,
       DeploymentFiles deployment,
-      Optional<Nodes> nodes) {
-    this.nodes = nodes;
+      DeploymentMode mode) {
+    this.mode = mode;
     this.disk = config.disk();
-    this.clock = nodes.map(Nodes::clock).orElse(config.clock());
+    this.clock = mode.clock();
     this.config = config;
-    this.activity = nodes.isPresent() ? IdleTracker.CONSTANT : new IdleTracker();
+    this.activity = mode.newIdleTracker();
     this.scrubPace = new ScrubThrottler(config.settings().scrubBytesPerSecond());
     this.clientMemory = new ClientMemory(config.settings().memory());
     this.directories = directories;
@@ -88,16 +87,13 @@ final class ClusterProvisioner {
     this.deployment = deployment;
   }
 
-  /**
-   * @param nodes the nodes of the deployment; empty if there is only this one
-   */
   static ClusterProvisioner open(
-      Deployment.Config config, LogDirectories directories, Optional<Nodes> nodes)
+      Deployment.Config config, LogDirectories directories, DeploymentMode mode)
       throws IOException {
     ClusterFiles files = new ClusterFiles(config.disk(), directories.dataDirectories());
     DeploymentFiles deployment =
         DeploymentFiles.open(config.disk(), directories.dataDirectories(), files);
-    return new ClusterProvisioner(config, directories, files, deployment, nodes);
+    return new ClusterProvisioner(config, directories, files, deployment, mode);
   }
 
   /** The activity that all clusters share. */
@@ -251,7 +247,7 @@ final class ClusterProvisioner {
     ClusterClock clusterClock =
         ClusterClock.open(file.identity().name(), disk, file.mainDirectory(given), clock);
     BrokerDirectories.Storage storage =
-        new BrokerDirectories.Storage(disk, clusterClock.clock(), given, nodes.isPresent());
+        new BrokerDirectories.Storage(disk, clusterClock.clock(), given, mode.nodes().isPresent());
     return new Base(
         new BrokerDirectories(storage, file, ClusterLayout.groups(file.identity())), clusterClock);
   }
@@ -268,7 +264,7 @@ final class ClusterProvisioner {
             config.reserve(),
             config.address(),
             activity,
-            nodes),
+            mode::newClusterMode),
         scrubPace,
         base.homes());
   }
@@ -421,13 +417,12 @@ final class ClusterProvisioner {
         UUID.randomUUID(),
         brokers,
         nowMs,
-        nodes.isPresent() && wanted.brokers() > ClusterLayout.CELL_BROKERS,
+        mode.nodes().isPresent() && wanted.brokers() > ClusterLayout.CELL_BROKERS,
         List.of());
   }
 
   private NodeAddress addressOf(int node) {
-    return nodes
-        .flatMap(all -> all.members().addressOf(node))
+    return mode.addressOf(node)
         .orElseGet(() -> new NodeAddress(config.address().host(), config.address().port()));
   }
 

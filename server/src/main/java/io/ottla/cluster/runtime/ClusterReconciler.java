@@ -48,7 +48,7 @@ import org.slf4j.LoggerFactory;
  * directory is gone later, it is lost. It does not vote before it is rebuilt from the others. A
  * cluster is removed only because it was deleted, and never because it is missing from the list.
  */
-final class ClusterReconciler implements AutoCloseable {
+final class ClusterReconciler implements ClusterRegistry {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterReconciler.class);
   private static final Duration IDLE = Duration.ofMillis(250);
 
@@ -87,13 +87,14 @@ final class ClusterReconciler implements AutoCloseable {
     this.deployment = deployment;
   }
 
-  void start() {
+  @Override
+  public void start() {
     nodes
         .quorum()
         .onChange(
             () -> {
               nudge.give();
-              deployment.all().forEach(cluster -> cluster.spread().orElseThrow().moves().nudge());
+              deployment.all().forEach(cluster -> modeOf(cluster).brokers().moves().nudge());
             });
     measure();
     measuring.start(Thread.ofPlatform().daemon());
@@ -170,21 +171,21 @@ final class ClusterReconciler implements AutoCloseable {
     return new BrokersStatus(
         room,
         deployment.all().stream()
-            .collect(
-                Collectors.toMap(Cluster::id, cluster -> cluster.spread().orElseThrow().word())));
+            .collect(Collectors.toMap(Cluster::id, cluster -> modeOf(cluster).brokers().word())));
   }
 
   /** One thread at a time, so that older words never follow newer ones. */
   private synchronized void hear() {
     Map<Integer, BrokersStatus> words = nodes.members().brokersWords();
-    deployment.all().forEach(cluster -> cluster.hear(words));
+    deployment.all().forEach(cluster -> modeOf(cluster).leaders().hear(words));
   }
 
   /**
    * Returns whether it is proven that this node has the named cluster if there is one, or else all
    * clusters.
    */
-  boolean provesClusters(Optional<String> name) {
+  @Override
+  public boolean provesClusters(Optional<String> name) {
     return nodes.quorum().provesView()
         && nodes.quorum().view().clusters().stream()
             .map(Listed::identity)
@@ -198,7 +199,9 @@ final class ClusterReconciler implements AutoCloseable {
    *
    * @param kafkaPort the choice of its ports, as {@link KafkaPorts} has it
    */
-  ServiceResult<Cluster> create(Deployment.WantedCluster wanted, int kafkaPort) throws IOException {
+  @Override
+  public ServiceResult<Cluster> create(Deployment.WantedCluster wanted, int kafkaPort)
+      throws IOException {
     Optional<ServiceError> taken = formation.refusalOfDirectory(wanted.logDirectory());
     if (taken.isPresent()) {
       return ServiceResult.refused(taken.get());
@@ -232,7 +235,8 @@ final class ClusterReconciler implements AutoCloseable {
    * Has the nodes agree that a cluster is deleted, whether or not this one could join it. Returns
    * empty if there is no such cluster, or if it is here but damaged.
    */
-  Optional<ServiceResult<Done>> delete(String name) {
+  @Override
+  public Optional<ServiceResult<Done>> delete(String name) {
     if (deployment.notServed().stream().anyMatch(other -> other.isCalled(name))
         && deployment.find(name).isEmpty()) {
       return Optional.empty();
@@ -252,7 +256,8 @@ final class ClusterReconciler implements AutoCloseable {
   }
 
   /** Has all nodes take another choice of ports for Kafka's clients. */
-  ServiceResult<Done> listenOn(Cluster cluster, int kafkaPort) {
+  @Override
+  public ServiceResult<Done> listenOn(Cluster cluster, int kafkaPort) {
     return agree(() -> nodes.controller().listenOn(cluster.id(), kafkaPort));
   }
 
@@ -285,7 +290,7 @@ final class ClusterReconciler implements AutoCloseable {
                 cluster
                     .broker(id)
                     .filter(cluster.places()::isHere)
-                    .map(broker -> cluster.control(broker, action)))
+                    .map(broker -> cluster.places().control(broker, action)))
         .orElse("the node does not have the broker yet");
   }
 
@@ -296,6 +301,16 @@ final class ClusterReconciler implements AutoCloseable {
             places ->
                 places.here().stream().flatMap(broker -> broker.store(group).stream()).findAny())
         .map(DataGroupStateMachine::reader);
+  }
+
+  @Override
+  public boolean hasReplicatedClusters() {
+    return !nodes.quorum().view().clusters().isEmpty();
+  }
+
+  /** {@link MultiNodeDeployment} creates both this reconciler and the mode of every cluster. */
+  private static MultiNodeCluster modeOf(Cluster cluster) {
+    return (MultiNodeCluster) cluster.mode();
   }
 
   private Optional<Cluster> withId(UUID id) {
@@ -332,8 +347,8 @@ final class ClusterReconciler implements AutoCloseable {
       deployment.listenOn(cluster, listed.kafkaPort().getAsInt());
     }
     cluster.initializeIfNew();
-    cluster.splitInto(listed.identity());
-    cluster.dealPartitions();
+    modeOf(cluster).splitInto(listed.identity());
+    modeOf(cluster).dealPartitions();
   }
 
   /** Takes a step for one cluster. Its failure is logged once, and keeps no other from its turn. */
@@ -375,7 +390,7 @@ final class ClusterReconciler implements AutoCloseable {
     made.remove(identity.clusterId());
     deployment.add(cluster);
     nodes.tell();
-    cluster.spread().orElseThrow().moves().nudge();
+    modeOf(cluster).brokers().moves().nudge();
     LOG.info(
         "cluster joined: cluster={} brokers={}",
         identity.name(),

@@ -21,7 +21,6 @@ import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.Topic;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -48,25 +47,22 @@ import org.slf4j.LoggerFactory;
 public final class Deployment implements TopicDirectory, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Deployment.class);
 
-  /** The number of brokers of a cluster in one process, if no other number is asked. */
-  private static final int USUAL_BROKERS = 3;
-
   private final DeploymentLock lock;
   private final ClusterProvisioner formation;
   private final ReentrantLock oneFormationAtATime = new ReentrantLock();
   private final Config config;
-  private final Optional<Nodes> nodes;
-  private final Optional<ClusterReconciler> spread;
+  private final DeploymentMode mode;
+  private final ClusterRegistry registry;
   private volatile List<Cluster> clusters = List.of();
   private volatile List<OfflineCluster> notServed = List.of();
 
   private Deployment(
-      DeploymentLock lock, ClusterProvisioner formation, Config config, Optional<Nodes> nodes) {
+      DeploymentLock lock, ClusterProvisioner formation, Config config, DeploymentMode mode) {
     this.lock = lock;
     this.formation = formation;
     this.config = config;
-    this.nodes = nodes;
-    this.spread = nodes.map(all -> new ClusterReconciler(all, formation, this));
+    this.mode = mode;
+    this.registry = mode.newRegistry(formation, this);
   }
 
   /**
@@ -152,15 +148,12 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
       real.add(directory.toRealPath());
     }
     DeploymentLock lock = DeploymentLock.acquire(real);
-    Optional<Nodes> nodes = Optional.empty();
+    DeploymentMode mode = null;
     try {
-      nodes = joining.join();
-      if (nodes.isEmpty()) {
-        requireAlone(config, real);
-      }
+      mode = chooseMode(config, real, joining);
       ClusterProvisioner formation =
-          ClusterProvisioner.open(config, new LogDirectories(real), nodes);
-      Deployment deployment = new Deployment(lock, formation, config, nodes);
+          ClusterProvisioner.open(config, new LogDirectories(real), mode);
+      Deployment deployment = new Deployment(lock, formation, config, mode);
       Existing existing = formation.existing();
       deployment.notServed = existing.notServed();
       for (Cluster cluster : existing.clusters()) {
@@ -169,15 +162,25 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
       }
       deployment.clusters = sorted(existing.clusters());
 
-      deployment.spread.ifPresent(ClusterReconciler::start);
+      deployment.registry.start();
       return deployment;
     } catch (IOException | RuntimeException e) {
-      if (nodes.isPresent()) {
-        nodes.get().close();
+      if (mode != null) {
+        mode.close();
       }
       lock.close();
       throw e;
     }
+  }
+
+  private static DeploymentMode chooseMode(Config config, List<Path> directories, NodeJoiner joiner)
+      throws IOException {
+    Optional<Nodes> nodes = joiner.join();
+    if (nodes.isPresent()) {
+      return new MultiNodeDeployment(config, nodes.get());
+    }
+    requireAlone(config, directories);
+    return new SingleNodeDeployment(config);
   }
 
   /** Refuses to open one node of several as if it were the only one. */
@@ -211,25 +214,17 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
   public ServiceResult<Cluster> createCluster(WantedCluster wanted) {
     oneFormationAtATime.lock();
     try {
-      PortChoice ports = portChoice(wanted.name(), wanted.brokers());
+      PortChoice ports = mode.portChoice(list(), wanted.name(), wanted.brokers());
       Optional<ServiceError> refusal =
-          refusalOf(wanted)
+          mode.validateBrokerCount(wanted.brokers())
+              .or(() -> refusalOf(wanted))
               .or(() -> config.reserve().refusal(config.disk(), config.dataDirectories()))
               .or(() -> wanted.kafkaPort().stream().boxed().findAny().flatMap(ports::refusalOf));
       if (refusal.isPresent()) {
         return ServiceResult.refused(refusal.get());
       }
       int kafkaPort = wanted.kafkaPort().orElseGet(ports::unasked);
-      if (nodes.isPresent()) {
-        return spread.orElseThrow().create(wanted, kafkaPort);
-      }
-      return formation
-          .create(wanted, kafkaPort)
-          .then(
-              cluster -> {
-                add(cluster);
-                return ServiceResult.ok(cluster);
-              });
+      return registry.create(wanted, kafkaPort);
     } catch (IOException e) {
       throw new UncheckedIOException("cluster " + wanted.name() + " cannot be created", e);
     } finally {
@@ -242,9 +237,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
    * only listed so far.
    */
   private boolean hasNoCluster() {
-    return clusters.isEmpty()
-        && notServed.isEmpty()
-        && nodes.map(all -> all.quorum().view().clusters().isEmpty()).orElse(true);
+    return clusters.isEmpty() && notServed.isEmpty() && !registry.hasReplicatedClusters();
   }
 
   /** Runs a step if there is no cluster, while none is created otherwise. */
@@ -277,55 +270,25 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
 
   /** Returns the nodes over which the deployment is spread; empty if there is only this one. */
   public Optional<Nodes> nodes() {
-    return nodes;
+    return mode.nodes();
   }
 
   /** Returns the number of brokers of a cluster for which no number is asked. */
   public int usualBrokers() {
-    int count = nodes.map(local -> local.members().count()).orElse(USUAL_BROKERS);
-    int cell = ClusterLayout.CELL_BROKERS;
-    // About two on each node, so that the cluster can use twice as many nodes later.
-    return count <= cell ? count : 2 * count / cell * cell;
+    return mode.defaultBrokers();
   }
 
   /** Returns the most brokers that a cluster can have here. */
   public int mostBrokers() {
-    return nodes.isPresent() ? ClusterIdentity.MAX_BROKERS : ClusterIdentity.MAX_RING_BROKERS;
+    return mode.maxBrokers();
   }
 
   @Override
   public PeerQueries otherNodes() {
-    return nodes.map(Nodes::others).orElse(PeerQueries.NONE);
-  }
-
-  private PortChoice portChoice(String cluster, int brokers) {
-    return list()
-        .portChoice(
-            cluster,
-            nodes.map(all -> all.members().ids().getLast()).orElse(brokers),
-            config.address().kafka(),
-            nodes.map(local -> local.members().id()));
+    return mode.peers();
   }
 
   private Optional<ServiceError> refusalOf(WantedCluster wanted) {
-    boolean hasCells =
-        nodes.filter(all -> all.members().count() >= ClusterLayout.CELL_BROKERS).isPresent();
-    if (hasCells && wanted.brokers() % ClusterLayout.CELL_BROKERS != 0) {
-      return Optional.of(
-          ServiceError.of(
-                  ErrorCode.NOT_ENOUGH_NODES,
-                  "on several nodes, brokers come in cells of three: num_brokers must be 3, 6, 9,"
-                      + " …")
-              .inField("num_brokers"));
-    }
-    if (!hasCells && nodes.isPresent() && wanted.brokers() != nodes.get().members().count()) {
-      return Optional.of(
-          ServiceError.of(
-                  ErrorCode.NOT_ENOUGH_NODES,
-                  "each node has one broker of each cluster: with %d nodes, num_brokers must be %d"
-                      .formatted(nodes.get().members().count(), nodes.get().members().count()))
-              .inField("num_brokers"));
-    }
     if (find(wanted.name()).isPresent()) {
       return Optional.of(
           ServiceError.of(
@@ -337,7 +300,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
       return sameName.map(ClusterList::notServedRefusal);
     }
     Optional<ServiceError> inUse = list().directoryInUse(wanted.logDirectory());
-    return inUse.isPresent() || hasCells ? inUse : refusalOfRoom(wanted);
+    return inUse.isPresent() || mode.placesCells() ? inUse : refusalOfRoom(wanted);
   }
 
   private Optional<ServiceError> refusalOfRoom(WantedCluster wanted) {
@@ -373,13 +336,12 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
       if (kafkaPort.isPresent() && found instanceof ServiceResult.Ok<Cluster>(Cluster cluster)) {
         int wanted = kafkaPort.getAsInt();
         Optional<ServiceError> refusal =
-            portChoice(name, cluster.brokers().size()).refusalOf(wanted);
+            mode.portChoice(list(), name, cluster.brokers().size()).refusalOf(wanted);
         if (refusal.isPresent()) {
           return ServiceResult.refused(refusal.get());
         }
-        if (spread.isPresent()
-            && spread.get().listenOn(cluster, wanted)
-                instanceof ServiceResult.Refused<?>(ServiceError why)) {
+        if (registry.listenOn(cluster, wanted)
+            instanceof ServiceResult.Refused<?>(ServiceError why)) {
           return ServiceResult.refused(why);
         }
         listenOn(cluster, wanted);
@@ -395,7 +357,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
   public ServiceResult<Done> deleteCluster(String name) {
     oneFormationAtATime.lock();
     try {
-      Optional<ServiceResult<Done>> agreed = spread.flatMap(all -> all.delete(name));
+      Optional<ServiceResult<Done>> agreed = registry.delete(name);
       if (agreed.orElse(null) instanceof ServiceResult.Refused<Done> refused) {
         return refused;
       }
@@ -494,8 +456,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
   /** Says that something is not found only if this node lacks no cluster that might have it. */
   private <T> ServiceResult<T> certain(Optional<String> cluster, Supplier<ServiceResult<T>> find) {
     ServiceResult<T> found = find.get();
-    if (spread.isPresent()
-        && found instanceof ServiceResult.Refused<T>(ServiceError refusal)
+    if (found instanceof ServiceResult.Refused<T>(ServiceError refusal)
         && (refusal.code() == ErrorCode.CLUSTER_NOT_FOUND
             || refusal.code() == ErrorCode.TOPIC_NOT_FOUND)) {
       return provesClusters(cluster)
@@ -508,7 +469,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
 
   @Override
   public boolean provesClusters(Optional<String> name) {
-    return spread.map(all -> all.provesClusters(name)).orElse(true);
+    return registry.provesClusters(name);
   }
 
   @Override
@@ -551,7 +512,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
   /** Ends every cluster cleanly and releases the data directories. */
   @Override
   public void close() throws IOException {
-    spread.ifPresent(ClusterReconciler::close);
+    registry.close();
     List<Thread> closing = new ArrayList<>();
     for (Cluster cluster : clusters) {
       closing.add(Thread.ofPlatform().name("close-" + cluster.name()).start(cluster::close));
@@ -563,9 +524,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
         Thread.currentThread().interrupt();
       }
     }
-    if (nodes.isPresent()) {
-      nodes.get().close();
-    }
+    mode.close();
     lock.close();
   }
 }

@@ -3,6 +3,7 @@ package io.ottla.cluster.runtime;
 import io.ottla.cluster.directory.identity.BrokerDirectories;
 import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.time.GuardedClock;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.ClusterIdentity;
@@ -49,7 +50,9 @@ final class MetadataRecovery implements AutoCloseable {
   /** A Kafka client may send any id. Higher ones are taken for made up, so that ids remain. */
   private static final int HIGHEST_BELIEVED = 1 << 30;
 
-  private final Cluster cluster;
+  private final ClusterMembers members;
+  private final GuardedClock clock;
+  private final Runnable onRecovered;
   private final MetadataGroup metadata;
   private final BrokerDirectories homes;
   private final RecurringTask task;
@@ -61,12 +64,19 @@ final class MetadataRecovery implements AutoCloseable {
   /** A partition as the leader of its data group has it. */
   private record StoredPartition(int group, PartitionReplica replica) {}
 
-  MetadataRecovery(Cluster cluster, MetadataGroup metadata, BrokerDirectories homes) {
-    this.cluster = cluster;
+  MetadataRecovery(
+      ClusterMembers members,
+      MetadataGroup metadata,
+      BrokerDirectories homes,
+      GuardedClock clock,
+      Runnable onRecovered) {
+    this.members = members;
+    this.clock = clock;
+    this.onRecovered = onRecovered;
     this.metadata = metadata;
     this.homes = homes;
     this.isPending = homes.recovered().isPending();
-    this.task = new RecurringTask("recovery-" + cluster.name(), PAUSE, this::attempt);
+    this.task = new RecurringTask("recovery-" + members.identity().name(), PAUSE, this::attempt);
   }
 
   void start() {
@@ -82,8 +92,8 @@ final class MetadataRecovery implements AutoCloseable {
 
   private void attempt() {
     List<LeaderReplica> leaders = new ArrayList<>();
-    cluster.dataGroups().forEach(group -> group.ledHere().ifPresent(leaders::add));
-    if (leaders.size() < cluster.dataGroups().size() || !cluster.hasMetadataLeader()) {
+    members.dataGroups().forEach(group -> group.ledHere().ifPresent(leaders::add));
+    if (leaders.size() < members.dataGroups().size() || metadata.leadership().isEmpty()) {
       return;
     }
     if (!mend(leaders)) {
@@ -96,20 +106,20 @@ final class MetadataRecovery implements AutoCloseable {
     }
     isPending = false;
     task.close();
-    cluster.changed();
-    LOG.info("recovery has ended: cluster={} idsSkippedTo={}", cluster.name(), skipTo);
+    onRecovered.run();
+    LOG.info("recovery has ended: cluster={} idsSkippedTo={}", members.identity().name(), skipTo);
   }
 
   /** Makes the metadata fit the data groups. Returns false if a command was not committed. */
   private boolean mend(List<LeaderReplica> leaders) {
     // The identity may be lost as well. After this entry, the view has all earlier ones.
-    if (!submit(new MetadataCommand.InitializeCluster(cluster.identity()))) {
+    if (!submit(new MetadataCommand.InitializeCluster(members.identity()))) {
       return false;
     }
     ClusterView view = metadata.view();
     Map<UUID, List<StoredPartition>> held = partitions(leaders);
     // A broker that was started again meanwhile may show only a part of its partitions.
-    for (ClusterDataGroup group : cluster.dataGroups()) {
+    for (ClusterDataGroup group : members.dataGroups()) {
       if (!group.ledHere().equals(Optional.of(leaders.get(group.number() - 1)))) {
         return false;
       }
@@ -137,7 +147,7 @@ final class MetadataRecovery implements AutoCloseable {
 
   /** Returns the highest counter of an id that anything here knows of. */
   private long highestGiven(ClusterView view, List<LeaderReplica> leaders) {
-    ClusterIdentity identity = cluster.identity();
+    ClusterIdentity identity = members.identity();
     LongStream used =
         leaders.stream()
             .flatMapToLong(led -> LongStream.concat(led.producerIds(), loneConsumers(led)))
@@ -201,7 +211,7 @@ final class MetadataRecovery implements AutoCloseable {
         listed.name(),
         listed.groupOfPartition(),
         listed.config(),
-        cluster.clock().millis());
+        clock.millis());
   }
 
   /**
@@ -223,7 +233,7 @@ final class MetadataRecovery implements AutoCloseable {
         name.substring(0, Math.min(name.length(), Names.MAX_LABEL_LENGTH)),
         placed(List.of(), partitions),
         config,
-        cluster.clock().millis());
+        clock.millis());
   }
 
   /**
@@ -243,7 +253,7 @@ final class MetadataRecovery implements AutoCloseable {
     List<Integer> groups = new ArrayList<>(listed);
     for (StoredPartition each : partitions) {
       while (groups.size() <= each.replica().partition()) {
-        groups.add(1 + groups.size() % cluster.dataGroups().size());
+        groups.add(1 + groups.size() % members.dataGroups().size());
       }
       groups.set(each.replica().partition(), each.group());
     }

@@ -41,7 +41,8 @@ import org.jspecify.annotations.Nullable;
  * the others. Thread-safe.
  */
 final class MultiNodeBrokers implements ReassignmentContext {
-  private final Cluster cluster;
+  private final ClusterMembers members;
+  private final MultiNodeLocator locator;
   private final Nodes nodes;
   private final ClusterNetwork network;
   private final BrokerLifeCycle lifeCycle;
@@ -53,13 +54,13 @@ final class MultiNodeBrokers implements ReassignmentContext {
   /** The homes with which the brokers here speak. */
   private volatile List<BrokerAssignment> linked = List.of();
 
-  MultiNodeBrokers(
-      Cluster cluster, Nodes nodes, ClusterNetwork network, BrokerLifeCycle lifeCycle, Disk disk) {
-    this.cluster = cluster;
+  MultiNodeBrokers(ClusterComponents components, MultiNodeLocator locator, Nodes nodes, Disk disk) {
+    this.members = components.members();
+    this.locator = locator;
     this.nodes = nodes;
-    this.network = network;
-    this.lifeCycle = lifeCycle;
-    this.moves = new ReassignmentRunner(cluster.identity(), disk, cluster.homes(), this);
+    this.network = components.network();
+    this.lifeCycle = components.lifeCycle();
+    this.moves = new ReassignmentRunner(members.identity(), disk, components.directories(), this);
   }
 
   void start() {
@@ -91,11 +92,11 @@ final class MultiNodeBrokers implements ReassignmentContext {
                       new LeadWord(
                           here.brokerId(),
                           here.term(),
-                          number == 0 ? Optional.empty() : cluster.dataGroup(number).shortage())));
+                          number == 0 ? Optional.empty() : members.dataGroup(number).shortage())));
     }
     Map<Integer, BrokerWord> brokers = new HashMap<>();
     // In this order: a broker has its home before it is here.
-    List<Broker> running = List.copyOf(cluster.places().here());
+    List<Broker> running = List.copyOf(locator.here());
     List<BrokerAssignment> homes = linked;
     for (Broker broker : running) {
       brokers.put(
@@ -106,7 +107,7 @@ final class MultiNodeBrokers implements ReassignmentContext {
               isWhole(broker.id()),
               broker.sizeBytes()));
     }
-    BrokerEndpoint own = cluster.places().endpointHere(nodes.members().id());
+    BrokerEndpoint own = locator.localEndpoint();
     return new ClusterWord(
         own.isReachable()
             ? Optional.of(new NodeAddress(own.host(), own.port().orElseThrow()))
@@ -124,9 +125,9 @@ final class MultiNodeBrokers implements ReassignmentContext {
   @Override
   public Optional<AgreedHomes> agreed() {
     DeploymentView view = nodes.quorum().view();
-    ClusterIdentity own = cluster.identity();
+    ClusterIdentity own = members.identity();
     // Either may be the first to know of a split.
-    return view.cluster(cluster.id())
+    return view.cluster(own.clusterId())
         .map(DeploymentView.Listed::identity)
         .map(
             listed ->
@@ -151,7 +152,7 @@ final class MultiNodeBrokers implements ReassignmentContext {
     Objects.requireNonNull(links).renew(homes);
     linked = homes;
     List<Broker> wanted =
-        cluster.brokers().stream().filter(broker -> brokers.contains(broker.id())).toList();
+        members.brokers().stream().filter(broker -> brokers.contains(broker.id())).toList();
     wanted.forEach(this::awaitSources);
     lifeCycle.admit(wanted);
   }
@@ -162,10 +163,10 @@ final class MultiNodeBrokers implements ReassignmentContext {
    */
   private void awaitSources(Broker broker) {
     long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(3);
-    while (!cluster.places().here().contains(broker)
+    while (!locator.here().contains(broker)
         && Files.notExists(broker.directory())
         && ClusterLayout.cell(broker.id()).stream()
-                .filter(cluster.places().wholeElsewhere()::contains)
+                .filter(locator.wholeElsewhere()::contains)
                 .count()
             < 2
         && System.nanoTime() - deadlineNanos < 0) {
@@ -175,7 +176,7 @@ final class MultiNodeBrokers implements ReassignmentContext {
 
   @Override
   public boolean isWhole(int broker) {
-    return cluster.places().isWhole(cluster.brokers().get(broker - 1));
+    return locator.isWhole(members.brokers().get(broker - 1));
   }
 
   @Override
@@ -190,7 +191,7 @@ final class MultiNodeBrokers implements ReassignmentContext {
 
   @Override
   public SplitCheckpoints seeds(int broker, int group, int size) throws IOException {
-    Broker parent = cluster.brokers().get(broker - 1);
+    Broker parent = members.brokers().get(broker - 1);
     long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(1);
     while (System.nanoTime() - deadlineNanos < 0) {
       Optional<RaftBroker> raft = parent.raft();

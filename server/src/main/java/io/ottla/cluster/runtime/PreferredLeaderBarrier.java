@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
  * entries. The cluster works before that. But then its first users see no changes of leadership,
  * and a replica without entries gives no candidate its vote. Thread-safe.
  */
-record PreferredLeaderBarrier(ClusterNetwork network, Cluster cluster) {
+record PreferredLeaderBarrier(ClusterNetwork network, ClusterMembers members, ClusterMode mode) {
   /** The pause between two looks at the replicas, which do not tell when they get entries. */
   private static final long PAUSE_MILLIS = 10;
 
@@ -29,12 +29,11 @@ record PreferredLeaderBarrier(ClusterNetwork network, Cluster cluster) {
     for (GroupSpec group : network.groups()) {
       int wanted = network.preferredBroker(group);
       if (wanted == 0
-          || cluster.places().stateOf(cluster.brokers().get(wanted - 1)) != BrokerState.RUNNING) {
+          || mode.locator().stateOf(members.brokers().get(wanted - 1)) != BrokerState.RUNNING) {
         continue;
       }
       boolean preferred =
-          cluster
-              .group(group.number())
+          mode.group(group.number())
               .leadership()
               .filter(leader -> leader.brokerId() == wanted)
               .isPresent();
@@ -47,7 +46,7 @@ record PreferredLeaderBarrier(ClusterNetwork network, Cluster cluster) {
 
   private boolean allHaveEntries(GroupSpec group) {
     return group.memberBrokerIds().stream()
-        .flatMap(id -> cluster.brokers().get(id - 1).raft().stream())
+        .flatMap(id -> members.brokers().get(id - 1).raft().stream())
         .map(broker -> broker.status(group.number()))
         .allMatch(status -> !status.running() || status.commitIndex() >= 0);
   }

@@ -85,7 +85,7 @@ public final class ClusterDescriptions {
         state,
         ClusterLayout.directory(cluster.identity(), broker.id()),
         broker.failure().map(BrokerFailure::wireReason),
-        Optional.of(cluster.dataGroups().getFirst().space().of(broker.id()))
+        Optional.of(cluster.space().of(broker.id()))
             .filter(space -> space.isKnown() && cluster.places().isHere(broker)));
   }
 }

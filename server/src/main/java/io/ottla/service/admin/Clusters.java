@@ -183,7 +183,7 @@ public final class Clusters {
     return find(cluster, brokerId)
         .then(
             found -> {
-              String refusal = found.cluster.control(found.broker, action);
+              String refusal = found.cluster.places().control(found.broker, action);
               return refusal.isEmpty()
                   ? ServiceResult.ok(
                       ClusterDescriptions.broker(found.cluster, found.broker, after(found, action)))

@@ -128,7 +128,7 @@ public final class ObserveDeployment {
   }
 
   private static OfBroker broker(Cluster cluster, Broker broker) {
-    DiskSpaceMonitor space = cluster.dataGroups().getFirst().space();
+    DiskSpaceMonitor space = cluster.space();
     return new OfBroker(
         broker.id(),
         broker.state(),

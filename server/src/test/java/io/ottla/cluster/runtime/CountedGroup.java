@@ -1,6 +1,7 @@
 package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.FakeDataGroup;
 import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.append.AccumulatorLimits;
 import io.ottla.replication.api.ReplicationGroup;
@@ -12,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** A data group with an accumulator of its own, whose entries are counted. Thread-safe. */
-public final class CountedGroup implements DataGroup, AutoCloseable {
+public final class CountedGroup implements FakeDataGroup, AutoCloseable {
   private final DataGroup real;
   private final Accumulator accumulator;
 

@@ -1,6 +1,8 @@
 package io.ottla.service.coordinator;
 
 import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.FakeDataGroup;
+import io.ottla.cluster.api.FakeServingCluster;
 import io.ottla.cluster.api.PartitionWaiters;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
@@ -130,7 +132,7 @@ final class FaultyDirectory implements TopicDirectory, AutoCloseable {
 
   private record FaultyGroup(
       DataGroup real, FaultyReplication replication, Accumulator realAccumulator)
-      implements DataGroup {
+      implements FakeDataGroup {
     @Override
     public Accumulator accumulator() {
       replication.throwIfTold();
@@ -170,7 +172,7 @@ final class FaultyDirectory implements TopicDirectory, AutoCloseable {
 
   private record FaultyCluster(
       ServingCluster real, DataGroup dataGroup, AtomicReference<Fault> next)
-      implements ServingCluster {
+      implements FakeServingCluster {
     @Override
     public UUID id() {
       return real.id();

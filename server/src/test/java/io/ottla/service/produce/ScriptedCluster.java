@@ -1,6 +1,8 @@
 package io.ottla.service.produce;
 
 import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.FakeDataGroup;
+import io.ottla.cluster.api.FakeServingCluster;
 import io.ottla.cluster.api.PartitionWaiters;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
@@ -34,7 +36,7 @@ import java.util.UUID;
 /**
  * A cluster of two scripted data groups; partition p of its first topic is in group 1 + p mod 2.
  */
-final class ScriptedCluster implements ServingCluster, TopicDirectory, AutoCloseable {
+final class ScriptedCluster implements FakeServingCluster, TopicDirectory, AutoCloseable {
   final ScriptedGroup first = new ScriptedGroup();
   final ScriptedGroup second = new ScriptedGroup();
   private final MetadataStateMachine metadata = new MetadataStateMachine(_ -> {});
@@ -49,7 +51,7 @@ final class ScriptedCluster implements ServingCluster, TopicDirectory, AutoClose
   volatile Runnable betweenAttempts = () -> {};
 
   private record ScriptedDataGroup(
-      int number, ReplicationGroup replication, Accumulator accumulator) implements DataGroup {
+      int number, ReplicationGroup replication, Accumulator accumulator) implements FakeDataGroup {
     ScriptedDataGroup(int number, ReplicationGroup replication) {
       this(number, replication, Accumulator.start(replication, AccumulatorLimits.production()));
     }

@@ -1,0 +1,22 @@
+package io.ottla.cluster.runtime;
+
+import io.ottla.cluster.directory.identity.BrokerDirectories;
+import io.ottla.cluster.directory.space.DiskSpaceMonitor;
+import io.ottla.replication.transport.ClusterNetwork;
+import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
+import java.util.function.Function;
+
+/**
+ * The components of a cluster that its {@link ClusterMode} operates on.
+ *
+ * @param newBroker creates a broker without starting it
+ * @param onChange to be called after each change of the metadata or of a leader; does not block
+ */
+record ClusterComponents(
+    ClusterMembers members,
+    ClusterNetwork network,
+    BrokerDirectories directories,
+    BrokerLifeCycle lifeCycle,
+    DiskSpaceMonitor space,
+    Function<BrokerIdentity, Broker> newBroker,
+    Runnable onChange) {}

@@ -1,0 +1,95 @@
+package io.ottla.cluster.runtime;
+
+import io.ottla.cluster.api.PartitionHolds;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.api.ReplicationGroup;
+import io.ottla.state.metadata.MetadataCommand;
+import io.ottla.state.metadata.MetadataResult;
+import io.ottla.state.metadata.MetadataStateMachine;
+import io.ottla.state.partition.PartitionListener;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * The behaviour in which a single-node cluster differs from a multi-node one. There are no default
+ * methods, so that no mode can skip a leadership confirmation by omission. Thread-safe.
+ */
+interface ClusterMode {
+  boolean isMultiNode();
+
+  BrokerLocator locator();
+
+  MetadataGroup metadata();
+
+  /** Returns a group, wherever its leader is. Group 0 is the metadata group. */
+  ReplicationGroup group(int number);
+
+  /** Creates a data group and starts its accumulator. */
+  ClusterDataGroup newDataGroup(GroupSpec spec);
+
+  /** Creates the state machine of a local replica of the metadata group. */
+  MetadataStateMachine newMetadataReplica();
+
+  /** Returns a listener that notifies {@code local} and any readers on other nodes. */
+  PartitionListener partitionListener(int group, PartitionListener local);
+
+  /** Subscribes the cluster, and any other nodes, to the leadership changes of a group. */
+  void watchLeader(GroupSpec spec);
+
+  /** Starts the brokers that belong in this process. */
+  void start();
+
+  /** Called after each change of the metadata or of a leader. Does not block. */
+  void changed();
+
+  /** Returns the maximum number of replicas of one group in this process. */
+  int localReplicasPerGroup();
+
+  /** Returns whether there is metadata to display. It may lag behind a remote leader. */
+  boolean hasView();
+
+  /** Implements {@link ServingCluster#viewIsCurrent} while no recovery is pending. */
+  boolean isViewCurrent();
+
+  /**
+   * Returns whether an item found in the view may be used without a read barrier. A restarted node
+   * first needs one barrier, because its view may show a topic with too few partitions.
+   */
+  boolean trustsCachedView();
+
+  /** Implements {@link ServingCluster#provesView}. */
+  boolean confirmView();
+
+  /** Implements {@link ServingCluster#provesLeaders}. */
+  boolean confirmLeaders(Duration age) throws InterruptedException;
+
+  /**
+   * Waits until the local view shows a committed command. Other nodes are notified only of
+   * alterations and deletions; they discover new items through a read barrier.
+   */
+  ServiceResult<MetadataResult> awaitVisible(MetadataCommand command, MetadataResult result);
+
+  /** Implements {@link ServingCluster#isAdministeredHere}. */
+  boolean isController();
+
+  /** Implements {@link ServingCluster#allowsTransactions}. */
+  boolean allowsTransactions();
+
+  /** Implements {@link ServingCluster#allowTransactions}. */
+  Optional<ServiceError> allowTransactions();
+
+  /** Implements {@link ServingCluster#hasFinishedSplit}. */
+  boolean hasFinishedSplit(int size);
+
+  /** Applies the local backup holds on all other nodes, for one minute. */
+  void propagateHolds(PartitionHolds holds);
+
+  /** Stops splits and reassignments, so that the brokers and data groups no longer change. */
+  void beginClose();
+
+  /** Closes the local brokers. They first transfer leadership to other nodes, if there are any. */
+  void closeBrokers();
+}

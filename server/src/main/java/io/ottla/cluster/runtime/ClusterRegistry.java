@@ -1,0 +1,38 @@
+package io.ottla.cluster.runtime;
+
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ServiceResult;
+import java.io.IOException;
+import java.util.Optional;
+
+/**
+ * The authority on which clusters exist: the local data directories, or the controller quorum.
+ * Thread-safe. Changes require the deployment's lock for creating and deleting clusters.
+ */
+interface ClusterRegistry {
+  /** Called once the existing clusters are open. */
+  void start();
+
+  /** Creates a cluster and adds it to the deployment. */
+  ServiceResult<Cluster> create(Deployment.WantedCluster wanted, int kafkaPort) throws IOException;
+
+  /** Replicates a change of the Kafka ports. The caller then applies it locally. */
+  ServiceResult<Done> listenOn(Cluster cluster, int kafkaPort);
+
+  /**
+   * Replicates a deletion; empty if there is nothing to replicate. The caller then removes the
+   * local files.
+   */
+  Optional<ServiceResult<Done>> delete(String name);
+
+  /** Returns whether the controller quorum lists any cluster, even one that is not open here. */
+  boolean hasReplicatedClusters();
+
+  /**
+   * Confirms that this node has the named cluster if it exists, or else all clusters. May block.
+   */
+  boolean provesClusters(Optional<String> name);
+
+  /** Stops following the changes of other nodes. */
+  void close();
+}

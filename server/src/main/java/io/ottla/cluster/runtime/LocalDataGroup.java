@@ -1,0 +1,88 @@
+package io.ottla.cluster.runtime;
+
+import io.ottla.cluster.api.LeaderQuery;
+import io.ottla.cluster.append.Accumulator;
+import io.ottla.cluster.directory.space.DiskSpaceMonitor;
+import io.ottla.replication.api.ReplicationGroup;
+import io.ottla.replication.api.ReplicationGroup.Leadership;
+import io.ottla.state.partition.LeaderReplica;
+import io.ottla.state.partition.PartitionReader;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/**
+ * A data group whose replicas are all in this process. No other process can be its leader, so reads
+ * need no leadership confirmation. Thread-safe.
+ */
+final class LocalDataGroup extends ClusterDataGroup {
+  LocalDataGroup(
+      int number,
+      ReplicationGroup replication,
+      Accumulator accumulator,
+      List<Broker> replicas,
+      DiskSpaceMonitor space) {
+    super(number, replication, accumulator, replicas, space);
+  }
+
+  @Override
+  public Optional<Leadership> leader() {
+    return replication().leadership();
+  }
+
+  @Override
+  public OptionalInt leadingNode() {
+    return OptionalInt.empty();
+  }
+
+  @Override
+  public boolean isLedElsewhere() {
+    return false;
+  }
+
+  @Override
+  public boolean provesLead() {
+    return true;
+  }
+
+  @Override
+  public Optional<LeaderReplica> ledHere() {
+    return leader().flatMap(this::replicaOf);
+  }
+
+  @Override
+  public <T> Optional<T> ask(LeaderQuery<T> query) {
+    return queryLocally(query);
+  }
+
+  @Override
+  public Optional<PartitionReader> leaderReader() {
+    return ledHere().map(LeaderReplica::reader);
+  }
+
+  @Override
+  public Optional<PartitionReader> leaderReader(long sinceNanos) {
+    return leaderReader();
+  }
+
+  @Override
+  public Optional<PartitionReader> provenReader(long sinceNanos) {
+    return leaderReader();
+  }
+
+  @Override
+  public Optional<PartitionReader> mostRecentReader() {
+    return readerHere();
+  }
+
+  @Override
+  public Optional<String> shortage() {
+    return localShortage();
+  }
+
+  @Override
+  boolean blocksWrites(int withSpace, int full) {
+    int majority = replicas().size() / 2 + 1;
+    return withSpace < majority && withSpace + full >= majority;
+  }
+}

@@ -1,0 +1,114 @@
+package io.ottla.cluster.runtime;
+
+import io.ottla.cluster.api.PeerQueries;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.directory.layout.ClusterLayout;
+import io.ottla.cluster.listener.PortChoice;
+import io.ottla.cluster.membership.NodeAddress;
+import io.ottla.cluster.membership.Nodes;
+import io.ottla.platform.concurrent.IdleTracker;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.state.metadata.ClusterIdentity;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.Optional;
+
+/** The mode of a deployment of several nodes. Thread-safe. */
+final class MultiNodeDeployment implements DeploymentMode {
+  private final Deployment.Config config;
+  private final Nodes nodes;
+
+  MultiNodeDeployment(Deployment.Config config, Nodes nodes) {
+    this.config = config;
+    this.nodes = nodes;
+  }
+
+  @Override
+  public Optional<Nodes> nodes() {
+    return Optional.of(nodes);
+  }
+
+  @Override
+  public PeerQueries peers() {
+    return nodes.others();
+  }
+
+  @Override
+  public InstantSource clock() {
+    return nodes.clock();
+  }
+
+  @Override
+  public IdleTracker newIdleTracker() {
+    return IdleTracker.CONSTANT;
+  }
+
+  @Override
+  public Optional<NodeAddress> addressOf(int node) {
+    return nodes.members().addressOf(node);
+  }
+
+  @Override
+  public int defaultBrokers() {
+    int count = nodes.members().count();
+    int cell = ClusterLayout.CELL_BROKERS;
+    // About two on each node, so that the cluster can use twice as many nodes later.
+    return count <= cell ? count : 2 * count / cell * cell;
+  }
+
+  @Override
+  public int maxBrokers() {
+    return ClusterIdentity.MAX_BROKERS;
+  }
+
+  @Override
+  public boolean placesCells() {
+    return nodes.members().count() >= ClusterLayout.CELL_BROKERS;
+  }
+
+  @Override
+  public Optional<ServiceError> validateBrokerCount(int brokers) {
+    if (placesCells() && brokers % ClusterLayout.CELL_BROKERS != 0) {
+      return Optional.of(
+          ServiceError.of(
+                  ErrorCode.NOT_ENOUGH_NODES,
+                  "on several nodes, brokers come in cells of three: num_brokers must be 3, 6, 9,"
+                      + " …")
+              .inField("num_brokers"));
+    }
+    if (!placesCells() && brokers != nodes.members().count()) {
+      return Optional.of(
+          ServiceError.of(
+                  ErrorCode.NOT_ENOUGH_NODES,
+                  "each node has one broker of each cluster: with %d nodes, num_brokers must be %d"
+                      .formatted(nodes.members().count(), nodes.members().count()))
+              .inField("num_brokers"));
+    }
+    return Optional.empty();
+  }
+
+  @Override
+  public PortChoice portChoice(ClusterList clusters, String name, int brokers) {
+    return clusters.portChoice(
+        name,
+        nodes.members().ids().getLast(),
+        config.address().kafka(),
+        Optional.of(nodes.members().id()));
+  }
+
+  @Override
+  public ClusterMode newClusterMode(ServingCluster cluster, ClusterComponents components) {
+    return new MultiNodeCluster(cluster, components, nodes, config.address(), config.disk());
+  }
+
+  @Override
+  public ClusterRegistry newRegistry(ClusterProvisioner provisioner, Deployment deployment) {
+    return new ClusterReconciler(nodes, provisioner, deployment);
+  }
+
+  @Override
+  public void close() throws IOException {
+    nodes.close();
+  }
+}

@@ -1,0 +1,173 @@
+package io.ottla.cluster.runtime;
+
+import io.ottla.cluster.api.PartitionHolds;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.append.Accumulator;
+import io.ottla.cluster.append.AccumulatorLimits;
+import io.ottla.cluster.directory.layout.ClusterLayout;
+import io.ottla.cluster.listener.ServerAddress;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.api.ReplicationGroup;
+import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.MetadataCommand;
+import io.ottla.state.metadata.MetadataResult;
+import io.ottla.state.metadata.MetadataStateMachine;
+import io.ottla.state.partition.PartitionListener;
+import java.time.Duration;
+import java.util.Optional;
+
+/** The mode of a cluster whose brokers all run in this process. Thread-safe. */
+final class SingleNodeCluster implements ClusterMode {
+  private final ServingCluster cluster;
+  private final ClusterComponents components;
+  private final ClusterMembers members;
+  private final MetadataGroup metadata;
+  private final BrokerLocator locator;
+
+  SingleNodeCluster(ServingCluster cluster, ClusterComponents components, ServerAddress address) {
+    this.cluster = cluster;
+    this.components = components;
+    this.members = components.members();
+    this.metadata =
+        new MetadataGroup(group(0), ClusterView.empty(), _ -> components.onChange().run());
+    this.locator = new SingleNodeLocator(components, address);
+  }
+
+  /**
+   * A replica that was recovered from a multi-node deployment may replay a split. Its brokers are
+   * recorded on disk, but cannot be added while the cluster runs.
+   */
+  private void publish(ClusterView view) {
+    ClusterIdentity identity = view.identity().orElse(members.identity());
+    if (identity.dataGroups() > members.identity().dataGroups()) {
+      components.directories().splitInto(identity, ClusterLayout.groups(identity));
+      throw new IllegalStateException("a running single-node cluster cannot be split");
+    }
+    metadata.publish(view);
+  }
+
+  @Override
+  public boolean isMultiNode() {
+    return false;
+  }
+
+  @Override
+  public BrokerLocator locator() {
+    return locator;
+  }
+
+  @Override
+  public MetadataGroup metadata() {
+    return metadata;
+  }
+
+  @Override
+  public ReplicationGroup group(int number) {
+    return components.network().group(number);
+  }
+
+  @Override
+  public ClusterDataGroup newDataGroup(GroupSpec spec) {
+    return new LocalDataGroup(
+        spec.number(),
+        components.network().group(spec.number()),
+        Accumulator.start(group(spec.number()), AccumulatorLimits.production()),
+        members.replicasOf(spec),
+        components.space());
+  }
+
+  @Override
+  public MetadataStateMachine newMetadataReplica() {
+    return new MetadataStateMachine(this::publish, (_, _) -> {});
+  }
+
+  /** Queue workers need no listener here: the submitter of a queue change wakes them. */
+  @Override
+  public PartitionListener partitionListener(int group, PartitionListener local) {
+    return local;
+  }
+
+  @Override
+  public void watchLeader(GroupSpec spec) {
+    group(spec.number()).onLeadershipChange(components.onChange());
+  }
+
+  @Override
+  public void start() {
+    components.lifeCycle().admit(members.brokers());
+  }
+
+  @Override
+  public void changed() {}
+
+  @Override
+  public int localReplicasPerGroup() {
+    return ClusterLayout.replicationFactor(members.brokers().size());
+  }
+
+  @Override
+  public boolean hasView() {
+    return cluster.viewIsCurrent();
+  }
+
+  @Override
+  public boolean isViewCurrent() {
+    return metadata.isCurrent();
+  }
+
+  @Override
+  public boolean trustsCachedView() {
+    return true;
+  }
+
+  @Override
+  public boolean confirmView() {
+    return cluster.viewIsCurrent();
+  }
+
+  @Override
+  public boolean confirmLeaders(Duration age) {
+    return true;
+  }
+
+  @Override
+  public ServiceResult<MetadataResult> awaitVisible(
+      MetadataCommand command, MetadataResult result) {
+    return ServiceResult.ok(result);
+  }
+
+  @Override
+  public boolean isController() {
+    return true;
+  }
+
+  @Override
+  public boolean allowsTransactions() {
+    return true;
+  }
+
+  @Override
+  public Optional<ServiceError> allowTransactions() {
+    return Optional.empty();
+  }
+
+  @Override
+  public boolean hasFinishedSplit(int size) {
+    return false;
+  }
+
+  @Override
+  public void propagateHolds(PartitionHolds holds) {}
+
+  @Override
+  public void beginClose() {}
+
+  @Override
+  public void closeBrokers() {
+    components.network().end();
+    components.lifeCycle().endAll(false);
+  }
+}

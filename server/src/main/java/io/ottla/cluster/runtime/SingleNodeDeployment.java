@@ -1,0 +1,131 @@
+package io.ottla.cluster.runtime;
+
+import io.ottla.cluster.api.PeerQueries;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.listener.PortChoice;
+import io.ottla.cluster.membership.NodeAddress;
+import io.ottla.cluster.membership.Nodes;
+import io.ottla.platform.concurrent.IdleTracker;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.metadata.ClusterIdentity;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** The mode of a deployment that consists of this process only. Immutable. */
+final class SingleNodeDeployment implements DeploymentMode {
+  private static final int DEFAULT_BROKERS = 3;
+
+  private final Deployment.Config config;
+
+  SingleNodeDeployment(Deployment.Config config) {
+    this.config = config;
+  }
+
+  @Override
+  public Optional<Nodes> nodes() {
+    return Optional.empty();
+  }
+
+  @Override
+  public PeerQueries peers() {
+    return PeerQueries.NONE;
+  }
+
+  @Override
+  public InstantSource clock() {
+    return config.clock();
+  }
+
+  @Override
+  public IdleTracker newIdleTracker() {
+    return new IdleTracker();
+  }
+
+  @Override
+  public Optional<NodeAddress> addressOf(int node) {
+    return Optional.empty();
+  }
+
+  @Override
+  public int defaultBrokers() {
+    return DEFAULT_BROKERS;
+  }
+
+  @Override
+  public int maxBrokers() {
+    return ClusterIdentity.MAX_RING_BROKERS;
+  }
+
+  @Override
+  public boolean placesCells() {
+    return false;
+  }
+
+  @Override
+  public Optional<ServiceError> validateBrokerCount(int brokers) {
+    return Optional.empty();
+  }
+
+  @Override
+  public PortChoice portChoice(ClusterList clusters, String name, int brokers) {
+    return clusters.portChoice(name, brokers, config.address().kafka(), Optional.empty());
+  }
+
+  @Override
+  public ClusterMode newClusterMode(ServingCluster cluster, ClusterComponents components) {
+    return new SingleNodeCluster(cluster, components, config.address());
+  }
+
+  @Override
+  public ClusterRegistry newRegistry(ClusterProvisioner provisioner, Deployment deployment) {
+    return new LocalRegistry(provisioner, deployment::add);
+  }
+
+  @Override
+  public void close() {}
+
+  private record LocalRegistry(ClusterProvisioner provisioner, Consumer<Cluster> onCreated)
+      implements ClusterRegistry {
+    @Override
+    public void start() {}
+
+    @Override
+    public ServiceResult<Cluster> create(Deployment.WantedCluster wanted, int kafkaPort)
+        throws IOException {
+      return provisioner
+          .create(wanted, kafkaPort)
+          .then(
+              cluster -> {
+                onCreated.accept(cluster);
+                return ServiceResult.ok(cluster);
+              });
+    }
+
+    @Override
+    public ServiceResult<Done> listenOn(Cluster cluster, int kafkaPort) {
+      return ServiceResult.ok(Done.DONE);
+    }
+
+    @Override
+    public Optional<ServiceResult<Done>> delete(String name) {
+      return Optional.empty();
+    }
+
+    @Override
+    public boolean hasReplicatedClusters() {
+      return false;
+    }
+
+    @Override
+    public boolean provesClusters(Optional<String> name) {
+      return true;
+    }
+
+    @Override
+    public void close() {}
+  }
+}

@@ -1,0 +1,99 @@
+package io.ottla.cluster.runtime;
+
+import io.ottla.cluster.api.BrokerEndpoint;
+import io.ottla.cluster.listener.ServerAddress;
+import io.ottla.cluster.membership.BrokerControl.BrokerAction;
+import io.ottla.cluster.membership.NodeAddress;
+import io.ottla.cluster.membership.PartitionExtents.ReplicaExtent;
+import io.ottla.state.partition.DataGroupStateMachine;
+import io.ottla.state.partition.SegmentSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.UUID;
+
+/**
+ * Locates brokers that all run in this process. Kafka clients see each broker, unless one port
+ * serves them all. Thread-safe.
+ */
+final class SingleNodeLocator extends BrokerLocator {
+  SingleNodeLocator(ClusterComponents components, ServerAddress own) {
+    super(components, components.network()::group, own);
+  }
+
+  @Override
+  public List<Broker> expectedHere() {
+    return members.brokers();
+  }
+
+  @Override
+  public boolean isHere(Broker broker) {
+    return true;
+  }
+
+  @Override
+  public int nodeOf(int broker) {
+    return 1;
+  }
+
+  @Override
+  public boolean isWhole(Broker broker) {
+    return isInSyncLocally(broker);
+  }
+
+  @Override
+  public BrokerState stateOf(Broker broker) {
+    return broker.state();
+  }
+
+  @Override
+  public NodeAddress addressOf(Broker broker) {
+    return new NodeAddress(own.host(), own.port());
+  }
+
+  @Override
+  public int shownAs(int broker) {
+    return ports().isOneForAll(members.brokers().size()) ? 1 : broker;
+  }
+
+  @Override
+  public List<Integer> runningHere() {
+    return here().stream()
+        .filter(broker -> broker.state() == BrokerState.RUNNING)
+        .map(broker -> shownAs(broker.id()))
+        .distinct()
+        .toList();
+  }
+
+  @Override
+  public List<BrokerEndpoint> endpoints() {
+    return members.brokers().stream().map(this::endpointOf).distinct().toList();
+  }
+
+  @Override
+  public BrokerEndpoint endpointOf(Broker broker) {
+    int id = shownAs(broker.id());
+    return endpointHere(id, id - 1);
+  }
+
+  @Override
+  public OptionalInt controller() {
+    return knownLeader(0);
+  }
+
+  @Override
+  public String control(Broker broker, BrokerAction action) {
+    return lifeCycle.control(broker, action);
+  }
+
+  @Override
+  public Optional<SegmentSource> replicaOf(Broker broker, int group) {
+    return broker.store(group).map(DataGroupStateMachine::reader);
+  }
+
+  @Override
+  public Map<Integer, List<ReplicaExtent>> heldElsewhere(Optional<UUID> topicId) {
+    return Map.of();
+  }
+}

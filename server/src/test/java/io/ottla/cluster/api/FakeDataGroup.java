@@ -1,0 +1,56 @@
+package io.ottla.cluster.api;
+
+import io.ottla.replication.api.ReplicationGroup.Leadership;
+import io.ottla.state.partition.LeaderReplica;
+import io.ottla.state.partition.PartitionReader;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/** A base for test doubles, with the behaviour of a single node. */
+public interface FakeDataGroup extends DataGroup {
+  @Override
+  default Optional<Leadership> leader() {
+    return replication().leadership();
+  }
+
+  @Override
+  default OptionalInt leadingNode() {
+    return OptionalInt.empty();
+  }
+
+  @Override
+  default boolean isLedElsewhere() {
+    return false;
+  }
+
+  @Override
+  default boolean provesLead() {
+    return true;
+  }
+
+  @Override
+  default <T> Optional<T> ask(LeaderQuery<T> question) {
+    LeaderReplica led = !question.needsProof() || provesLead() ? ledHere().orElse(null) : null;
+    try {
+      return led == null ? Optional.empty() : Optional.of(question.of(led));
+    } catch (IOException e) {
+      return Optional.empty();
+    }
+  }
+
+  @Override
+  default Optional<PartitionReader> leaderReader(long sinceNanos) {
+    return leaderReader();
+  }
+
+  @Override
+  default Optional<PartitionReader> provenReader(long sinceNanos) {
+    return leaderReader();
+  }
+
+  @Override
+  default Optional<String> shortage() {
+    return Optional.empty();
+  }
+}
