@@ -1,5 +1,6 @@
 package io.ottla.cluster.membership;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.cluster.membership.DeploymentView.Listed;
 import io.ottla.platform.disk.Disk;
 import io.ottla.state.metadata.ClusterIdentity;
@@ -21,7 +22,8 @@ import java.util.stream.IntStream;
  *
  * @param nonce makes each agreement another one
  */
-record BootstrapState(UUID nonce, DeploymentView view) {
+record BootstrapState(
+    @JsonProperty("nonce") UUID nonce, @JsonProperty("view") DeploymentView view) {
   private static final String NAME = ".first-agreement";
 
   /** The version of ids that are digests. Those of deployments without clusters are random. */

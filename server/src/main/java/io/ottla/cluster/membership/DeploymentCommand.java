@@ -1,6 +1,7 @@
 package io.ottla.cluster.membership;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.placement.TopologyCommand;
@@ -26,30 +27,39 @@ import java.util.UUID;
  * @param change the change of the topology, such as the homes of a new cluster
  */
 record DeploymentCommand(
-    CommandKind kind,
-    UUID id,
-    Optional<ClusterIdentity> identity,
-    int node,
-    Optional<String> tokens,
-    OptionalInt kafkaPort,
-    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<TopologyCommand> change) {
+    @JsonProperty("kind") CommandKind kind,
+    @JsonProperty("id") UUID id,
+    @JsonProperty("identity") Optional<ClusterIdentity> identity,
+    @JsonProperty("node") int node,
+    @JsonProperty("tokens") Optional<String> tokens,
+    @JsonProperty("kafka_port") OptionalInt kafkaPort,
+    @JsonProperty("change") @JsonInclude(JsonInclude.Include.NON_ABSENT)
+        Optional<TopologyCommand> change) {
   /** The kinds of commands. */
   enum CommandKind {
     /** Adds a cluster. It gets a number that no cluster ever had. */
+    @JsonProperty("CREATE")
     CREATE,
     /** Removes a cluster. */
+    @JsonProperty("DELETE")
     DELETE,
     /** Notes that a node has made its broker of a cluster. */
+    @JsonProperty("MADE")
     MADE,
     /** Gives the place of a lost node to another one. */
+    @JsonProperty("REPLACE")
     REPLACE,
     /** Has the brokers of a cluster listen on other ports for Kafka's clients. */
+    @JsonProperty("LISTEN")
     LISTEN,
     /** Replaces the tokens, if they are still those that the sender knew. */
+    @JsonProperty("TOKENS")
     TOKENS,
     /** Changes the topology. */
+    @JsonProperty("PLACE")
     PLACE,
     /** Gives a cluster more brokers, and begins the split of its cells. */
+    @JsonProperty("SPLIT")
     SPLIT
   }
 

@@ -1,6 +1,7 @@
 package io.ottla.cluster.membership;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.listener.KafkaPorts;
@@ -29,19 +30,20 @@ import java.util.function.UnaryOperator;
  * @param changed the topology; empty while it is that of the founding
  */
 public record DeploymentView(
-    long appliedIndex,
-    int nextClusterNumber,
-    List<Listed> clusters,
-    List<UUID> deleted,
-    List<Replacement> replacements,
-    String tokens,
-    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Topology> changed) {
+    @JsonProperty("applied_index") long appliedIndex,
+    @JsonProperty("next_cluster_number") int nextClusterNumber,
+    @JsonProperty("clusters") List<Listed> clusters,
+    @JsonProperty("deleted") List<UUID> deleted,
+    @JsonProperty("replacements") List<Replacement> replacements,
+    @JsonProperty("tokens") String tokens,
+    @JsonProperty("changed") @JsonInclude(JsonInclude.Include.NON_ABSENT)
+        Optional<Topology> changed) {
   /** The view before any entry. */
   public static final DeploymentView EMPTY =
       new DeploymentView(-1, 0, List.of(), List.of(), List.of(), "", Optional.empty());
 
   /** A node that has taken the place of another one with the same number. */
-  public record Replacement(int node, UUID by) {}
+  public record Replacement(@JsonProperty("node") int node, @JsonProperty("by") UUID by) {}
 
   public DeploymentView {
     clusters = List.copyOf(clusters);
@@ -57,7 +59,10 @@ public record DeploymentView(
    * @param kafkaPort the choice of ports for Kafka's clients, as {@link KafkaPorts} has it; empty
    *     if the nodes have not agreed on one, and each keeps its own
    */
-  public record Listed(ClusterIdentity identity, List<Integer> madeOn, OptionalInt kafkaPort) {
+  public record Listed(
+      @JsonProperty("identity") ClusterIdentity identity,
+      @JsonProperty("made_on") List<Integer> madeOn,
+      @JsonProperty("kafka_port") OptionalInt kafkaPort) {
     public Listed {
       madeOn = List.copyOf(madeOn);
     }

@@ -1,5 +1,7 @@
 package io.ottla.cluster.membership;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.api.PeerQueries.NodeQuestion;
 import io.ottla.cluster.directory.identity.NodeFiles;
@@ -36,15 +38,17 @@ final class DeploymentViewCache {
   private volatile boolean isKnown;
   private boolean hasComplained;
 
-  record KeptView(UUID deployment, DeploymentView view) {}
+  record KeptView(
+      @JsonProperty("deployment") UUID deployment, @JsonProperty("view") DeploymentView view) {}
 
   /**
    * Asks for a view that is newer than {@code index}. With {@code proves}, only the leader answers.
    */
+  @JsonTypeName("fetch_deployment_view")
   record NewerView(long index, boolean proves) implements NodeQuestion<ViewAnswer> {
     @Override
-    public Class<ViewAnswer> answerType() {
-      return ViewAnswer.class;
+    public boolean returnsPersistedState() {
+      return true;
     }
   }
 

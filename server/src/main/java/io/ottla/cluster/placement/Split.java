@@ -1,5 +1,6 @@
 package io.ottla.cluster.placement;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import java.util.List;
 import java.util.UUID;
@@ -11,7 +12,10 @@ import java.util.UUID;
  * @param id the index of the entry that began the split
  * @param unseeded the new brokers that must not run yet, as their first directory is not noted
  */
-public record Split(long id, UUID cluster, List<Integer> unseeded) {
+public record Split(
+    @JsonProperty("id") long id,
+    @JsonProperty("cluster") UUID cluster,
+    @JsonProperty("unseeded") List<Integer> unseeded) {
   Split without(List<Integer> seeded) {
     return new Split(
         id, cluster, unseeded.stream().filter(broker -> !seeded.contains(broker)).toList());

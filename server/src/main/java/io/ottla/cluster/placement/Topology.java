@@ -2,6 +2,7 @@ package io.ottla.cluster.placement;
 
 import com.fasterxml.jackson.annotation.JacksonInject;
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.OptBoolean;
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.layout.ClusterLayout;
@@ -40,15 +41,17 @@ import java.util.stream.IntStream;
  * @param formatLevel the {@link FeatureLevel} that all nodes read
  */
 public record Topology(
-    SortedMap<Integer, UUID> joined,
-    Set<Integer> draining,
-    Set<Integer> removed,
-    SortedMap<UUID, SortedMap<Integer, BrokerAssignment>> homes,
-    List<Reassignment> moves,
-    @JacksonInject(value = "none", useInput = OptBoolean.TRUE)
+    @JsonProperty("joined") SortedMap<Integer, UUID> joined,
+    @JsonProperty("draining") Set<Integer> draining,
+    @JsonProperty("removed") Set<Integer> removed,
+    @JsonProperty("homes") SortedMap<UUID, SortedMap<Integer, BrokerAssignment>> homes,
+    @JsonProperty("moves") List<Reassignment> moves,
+    @JsonProperty("splits")
+        @JacksonInject(value = "none", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_EMPTY)
         List<Split> splits,
-    @JacksonInject(value = "zero", useInput = OptBoolean.TRUE)
+    @JsonProperty("format_level")
+        @JacksonInject(value = "zero", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_DEFAULT)
         int formatLevel) {
   /** The topology of a deployment as it was founded. */

@@ -1,5 +1,6 @@
 package io.ottla.replication.recovery;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.platform.disk.Disk;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaFiles;
@@ -26,7 +27,11 @@ import org.apache.ratis.server.protocol.TermIndex;
  * @param endTerm the term of the last entry that all members then have
  * @param endIndex the index of that entry
  */
-public record RecoverySwap(long term, long endTerm, long endIndex, List<MemberSwap> members) {
+public record RecoverySwap(
+    @JsonProperty("term") long term,
+    @JsonProperty("end_term") long endTerm,
+    @JsonProperty("end_index") long endIndex,
+    @JsonProperty("members") List<MemberSwap> members) {
   public RecoverySwap {
     members = List.copyOf(members);
   }
@@ -38,7 +43,10 @@ public record RecoverySwap(long term, long endTerm, long endIndex, List<MemberSw
    * @param arriving the paths that the copy puts in place
    * @param leaving the paths that are set aside, if they exist
    */
-  public record MemberSwap(int broker, List<String> arriving, List<String> leaving) {
+  public record MemberSwap(
+      @JsonProperty("broker") int broker,
+      @JsonProperty("arriving") List<String> arriving,
+      @JsonProperty("leaving") List<String> leaving) {
     public MemberSwap {
       arriving = List.copyOf(arriving);
       leaving = List.copyOf(leaving);

@@ -1,6 +1,8 @@
 package io.ottla.security.token;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.platform.disk.Disk;
+import io.ottla.platform.json.JsonMappers;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Grant;
 import io.ottla.security.authorization.Permissions;
@@ -23,9 +25,7 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.ObjectMapper;
-import tools.jackson.databind.PropertyNamingStrategies;
 import tools.jackson.databind.SerializationFeature;
-import tools.jackson.databind.json.JsonMapper;
 
 /**
  * The file of all tokens, which people may read and edit. Thread-safe, also between processes.
@@ -60,8 +60,7 @@ public final class TokenFile {
   private static final ReentrantLock ONE_CHANGE_AT_A_TIME = new ReentrantLock();
 
   private static final ObjectMapper JSON =
-      JsonMapper.builder()
-          .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
+      JsonMappers.forPersistedRecords()
           .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
           .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
           .enable(SerializationFeature.INDENT_OUTPUT)
@@ -77,21 +76,22 @@ public final class TokenFile {
     List<Token> of(List<Token> before) throws TokenRefusedException;
   }
 
-  private record Content(int version, List<Line> tokens) {}
+  private record Content(
+      @JsonProperty("version") int version, @JsonProperty("tokens") List<Line> tokens) {}
 
   private record Line(
-      String id,
-      String name,
-      String hash,
-      List<String> scram,
-      @Nullable String role,
-      List<String> grants,
-      OptionalLong requestsPerSecond,
-      OptionalLong receivedBytesPerSecond,
-      OptionalLong sentBytesPerSecond,
-      OptionalLong requestsAtOnce,
-      Instant createdAt,
-      @Nullable Instant expiresAt) {
+      @JsonProperty("id") String id,
+      @JsonProperty("name") String name,
+      @JsonProperty("hash") String hash,
+      @JsonProperty("scram") List<String> scram,
+      @JsonProperty("role") @Nullable String role,
+      @JsonProperty("grants") List<String> grants,
+      @JsonProperty("requests_per_second") OptionalLong requestsPerSecond,
+      @JsonProperty("received_bytes_per_second") OptionalLong receivedBytesPerSecond,
+      @JsonProperty("sent_bytes_per_second") OptionalLong sentBytesPerSecond,
+      @JsonProperty("requests_at_once") OptionalLong requestsAtOnce,
+      @JsonProperty("created_at") Instant createdAt,
+      @JsonProperty("expires_at") @Nullable Instant expiresAt) {
     static Line of(Token token) {
       return new Line(
           token.id(),

@@ -1,14 +1,17 @@
 package io.ottla.state.metadata;
 
-import com.fasterxml.jackson.annotation.JsonValue;
+import com.fasterxml.jackson.annotation.JsonProperty;
 
 /** The ways to clean up a topic's old records. */
 public enum CleanupPolicy {
   /** Records are removed by their age and by the partition's size. */
+  @JsonProperty("delete")
   DELETE("delete"),
   /** The newest record of each key stays, for ever. */
+  @JsonProperty("compact")
   COMPACT("compact"),
   /** Both at once: retention removes records that compaction keeps. */
+  @JsonProperty("compact,delete")
   COMPACT_AND_DELETE("compact,delete");
 
   private final String text;
@@ -18,7 +21,6 @@ public enum CleanupPolicy {
   }
 
   /** Returns the policy as settings write it, which is Kafka's text. */
-  @JsonValue
   public String text() {
     return text;
   }

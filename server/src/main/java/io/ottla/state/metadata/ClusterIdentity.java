@@ -2,6 +2,7 @@ package io.ottla.state.metadata;
 
 import com.fasterxml.jackson.annotation.JacksonInject;
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.OptBoolean;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,19 +26,21 @@ import java.util.stream.Stream;
  * @param formerSizes the number of brokers before each split, the first one first
  */
 public record ClusterIdentity(
-    UUID clusterId,
-    int number,
-    String name,
-    String logDirectory,
-    int defaultPartitions,
-    double retentionHours,
-    UUID offsetsTopicId,
-    List<BrokerIdentity> brokers,
-    long createdAtMs,
-    @JacksonInject(value = "false", useInput = OptBoolean.TRUE)
+    @JsonProperty("cluster_id") UUID clusterId,
+    @JsonProperty("number") int number,
+    @JsonProperty("name") String name,
+    @JsonProperty("log_directory") String logDirectory,
+    @JsonProperty("default_partitions") int defaultPartitions,
+    @JsonProperty("retention_hours") double retentionHours,
+    @JsonProperty("offsets_topic_id") UUID offsetsTopicId,
+    @JsonProperty("brokers") List<BrokerIdentity> brokers,
+    @JsonProperty("created_at_ms") long createdAtMs,
+    @JsonProperty("in_cells")
+        @JacksonInject(value = "false", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_DEFAULT)
         boolean inCells,
-    @JacksonInject(value = "none", useInput = OptBoolean.TRUE)
+    @JsonProperty("former_sizes")
+        @JacksonInject(value = "none", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_EMPTY)
         List<Integer> formerSizes) {
   /** The most brokers a cluster may have. */
@@ -148,7 +151,11 @@ public record ClusterIdentity(
    * @param host the host that served the cluster when it was created
    * @param port the port that served the cluster when it was created, 0 to 65535
    */
-  public record BrokerIdentity(int id, String host, int port, long createdAtMs) {
+  public record BrokerIdentity(
+      @JsonProperty("id") int id,
+      @JsonProperty("host") String host,
+      @JsonProperty("port") int port,
+      @JsonProperty("created_at_ms") long createdAtMs) {
     public BrokerIdentity {
       Objects.requireNonNull(host, "host");
       Arguments.check("broker id", id, 1, ClusterIdentity.MAX_BROKERS);

@@ -2,6 +2,7 @@ package io.ottla.state.metadata;
 
 import com.fasterxml.jackson.annotation.JacksonInject;
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.OptBoolean;
 import java.util.List;
 import java.util.Optional;
@@ -18,16 +19,17 @@ import java.util.Optional;
  * @param queues left out if there are none, as in checkpoints from before there were queues
  */
 record ClusterState(
-    long appliedIndex,
-    Optional<ClusterIdentity> identity,
-    long consumersRegistered,
-    long producersRegistered,
-    long partitionsPlaced,
-    List<Topic> topics,
-    List<Consumer> consumers,
-    List<Producer> producers,
-    List<Topic> restoring,
-    List<DeletedTopic> deletedTopics,
-    @JacksonInject(value = "none", useInput = OptBoolean.TRUE)
+    @JsonProperty("applied_index") long appliedIndex,
+    @JsonProperty("identity") Optional<ClusterIdentity> identity,
+    @JsonProperty("consumers_registered") long consumersRegistered,
+    @JsonProperty("producers_registered") long producersRegistered,
+    @JsonProperty("partitions_placed") long partitionsPlaced,
+    @JsonProperty("topics") List<Topic> topics,
+    @JsonProperty("consumers") List<Consumer> consumers,
+    @JsonProperty("producers") List<Producer> producers,
+    @JsonProperty("restoring") List<Topic> restoring,
+    @JsonProperty("deleted_topics") List<DeletedTopic> deletedTopics,
+    @JsonProperty("queues")
+        @JacksonInject(value = "none", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_EMPTY)
         List<Queue> queues) {}

@@ -1,15 +1,11 @@
 package io.ottla.state.metadata;
 
-import com.fasterxml.jackson.annotation.JsonValue;
-import io.ottla.storage.record.Compression;
+import io.ottla.platform.json.JsonMappers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.List;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.databind.DeserializationFeature;
-import tools.jackson.databind.InjectableValues;
-import tools.jackson.databind.PropertyNamingStrategies;
 import tools.jackson.databind.cfg.EnumFeature;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -37,18 +33,8 @@ import tools.jackson.databind.json.JsonMapper;
 public final class MetadataCodec {
   private static final byte VERSION = 1;
 
-  /** Writes and reads a codec by the text that settings use. */
-  private interface CompressionText {
-    @JsonValue
-    String text();
-  }
-
   private static final JsonMapper JSON =
-      JsonMapper.builder()
-          .addMixIn(Compression.class, CompressionText.class)
-          .injectableValues(
-              new InjectableValues.Std().addValue("none", List.of()).addValue("false", false))
-          .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
+      JsonMappers.forPersistedRecords()
           .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
           .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
           .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)

@@ -1,7 +1,8 @@
 package io.ottla.state.metadata;
 
-import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonTypeName;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -16,32 +17,14 @@ import java.util.UUID;
  * <p>A check may be loosened later but never tightened: commands in the journal must stay readable.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
-@JsonSubTypes({
-  @JsonSubTypes.Type(name = "initialize_cluster", value = MetadataCommand.InitializeCluster.class),
-  @JsonSubTypes.Type(name = "create_topic", value = MetadataCommand.CreateTopic.class),
-  @JsonSubTypes.Type(name = "alter_topic", value = MetadataCommand.AlterTopic.class),
-  @JsonSubTypes.Type(name = "delete_topic", value = MetadataCommand.DeleteTopic.class),
-  @JsonSubTypes.Type(name = "register_consumer", value = MetadataCommand.RegisterConsumer.class),
-  @JsonSubTypes.Type(name = "forget_consumer", value = MetadataCommand.ForgetConsumer.class),
-  @JsonSubTypes.Type(name = "register_producer", value = MetadataCommand.RegisterProducer.class),
-  @JsonSubTypes.Type(
-      name = "allocate_producer_ids",
-      value = MetadataCommand.AllocateProducerIds.class),
-  @JsonSubTypes.Type(name = "expire_producers", value = MetadataCommand.ExpireProducers.class),
-  @JsonSubTypes.Type(name = "begin_restore", value = MetadataCommand.BeginRestore.class),
-  @JsonSubTypes.Type(name = "finish_restore", value = MetadataCommand.FinishRestore.class),
-  @JsonSubTypes.Type(name = "abandon_restore", value = MetadataCommand.AbandonRestore.class),
-  @JsonSubTypes.Type(name = "put_topics", value = MetadataCommand.PutTopics.class),
-  @JsonSubTypes.Type(name = "replace_queue", value = MetadataCommand.ReplaceQueue.class),
-  @JsonSubTypes.Type(name = "split_cells", value = MetadataCommand.SplitCells.class),
-  @JsonSubTypes.Type(name = "skip_ids", value = MetadataCommand.SkipIds.class)
-})
 public sealed interface MetadataCommand {
   /**
    * Gives the cluster its identity and creates {@link Names#CONSUMER_OFFSETS}, with one partition
    * per data group. Only the first such command counts; repeating it is harmless.
    */
-  record InitializeCluster(ClusterIdentity identity) implements MetadataCommand {
+  @JsonTypeName("initialize_cluster")
+  record InitializeCluster(@JsonProperty("identity") ClusterIdentity identity)
+      implements MetadataCommand {
     public InitializeCluster {
       Objects.requireNonNull(identity, "identity");
     }
@@ -55,7 +38,13 @@ public sealed interface MetadataCommand {
    * @param firstGroup the data group of partition 0, which is {@link ClusterView#firstGroupOf} the
    *     name
    */
-  record CreateTopic(UUID id, String name, int partitions, TopicConfig config, int firstGroup)
+  @JsonTypeName("create_topic")
+  record CreateTopic(
+      @JsonProperty("id") UUID id,
+      @JsonProperty("name") String name,
+      @JsonProperty("partitions") int partitions,
+      @JsonProperty("config") TopicConfig config,
+      @JsonProperty("first_group") int firstGroup)
       implements MetadataCommand {
     /** Creates the command for a name that is new. */
     public CreateTopic(UUID id, String name, int partitions, TopicConfig config) {
@@ -79,7 +68,12 @@ public sealed interface MetadataCommand {
    * @param partitions the new number of partitions, at least the current number
    * @param firstGroup the data group of partition 0, from which those of the new partitions follow
    */
-  record AlterTopic(UUID id, TopicConfig config, int partitions, int firstGroup)
+  @JsonTypeName("alter_topic")
+  record AlterTopic(
+      @JsonProperty("id") UUID id,
+      @JsonProperty("config") TopicConfig config,
+      @JsonProperty("partitions") int partitions,
+      @JsonProperty("first_group") int firstGroup)
       implements MetadataCommand {
     /** Creates a command that leaves the groups of new partitions to the cluster. */
     public AlterTopic(UUID id, TopicConfig config, int partitions) {
@@ -95,7 +89,8 @@ public sealed interface MetadataCommand {
   }
 
   /** Deletes a topic. */
-  record DeleteTopic(UUID id) implements MetadataCommand {
+  @JsonTypeName("delete_topic")
+  record DeleteTopic(@JsonProperty("id") UUID id) implements MetadataCommand {
     public DeleteTopic {
       Objects.requireNonNull(id, "id");
     }
@@ -107,7 +102,9 @@ public sealed interface MetadataCommand {
    * @param group the consumer group; if empty, the consumer gets a group of its own, {@code
    *     consumer-<id>}
    */
-  record RegisterConsumer(Optional<String> group) implements MetadataCommand {
+  @JsonTypeName("register_consumer")
+  record RegisterConsumer(@JsonProperty("group") Optional<String> group)
+      implements MetadataCommand {
     public RegisterConsumer {
       if (group.isPresent() && !Names.isLabel(group.get())) {
         throw new IllegalArgumentException("not a group name");
@@ -116,14 +113,16 @@ public sealed interface MetadataCommand {
   }
 
   /** Forgets a consumer. An unknown consumer is no error. */
-  record ForgetConsumer(long id) implements MetadataCommand {}
+  @JsonTypeName("forget_consumer")
+  record ForgetConsumer(@JsonProperty("id") long id) implements MetadataCommand {}
 
   /**
    * Registers a producer, always a new one.
    *
    * @param name a label
    */
-  record RegisterProducer(String name) implements MetadataCommand {
+  @JsonTypeName("register_producer")
+  record RegisterProducer(@JsonProperty("name") String name) implements MetadataCommand {
     public RegisterProducer {
       if (!Names.isLabel(name)) {
         throw new IllegalArgumentException("not a producer name");
@@ -137,7 +136,8 @@ public sealed interface MetadataCommand {
    *
    * @param count the number of ids, from 1 to {@link #MOST}
    */
-  record AllocateProducerIds(int count) implements MetadataCommand {
+  @JsonTypeName("allocate_producer_ids")
+  record AllocateProducerIds(@JsonProperty("count") int count) implements MetadataCommand {
     /** The most ids of one command. */
     public static final int MOST = 1_000;
 
@@ -147,7 +147,8 @@ public sealed interface MetadataCommand {
   }
 
   /** Forgets producers that were idle for too long. An unknown producer is no error. */
-  record ExpireProducers(List<Long> ids) implements MetadataCommand {
+  @JsonTypeName("expire_producers")
+  record ExpireProducers(@JsonProperty("ids") List<Long> ids) implements MetadataCommand {
     public ExpireProducers {
       ids = List.copyOf(ids);
     }
@@ -159,7 +160,8 @@ public sealed interface MetadataCommand {
    *
    * @param topics topics with fresh ids; the caller has chosen their data groups
    */
-  record BeginRestore(List<Topic> topics) implements MetadataCommand {
+  @JsonTypeName("begin_restore")
+  record BeginRestore(@JsonProperty("topics") List<Topic> topics) implements MetadataCommand {
     public BeginRestore {
       topics = List.copyOf(topics);
       for (Topic topic : topics) {
@@ -174,14 +176,16 @@ public sealed interface MetadataCommand {
    * Makes these topics of the open restore visible, all together or none, and ends the restore. It
    * is refused if the restore was abandoned. Repeating it is harmless.
    */
-  record FinishRestore(List<UUID> topicIds) implements MetadataCommand {
+  @JsonTypeName("finish_restore")
+  record FinishRestore(@JsonProperty("topic_ids") List<UUID> topicIds) implements MetadataCommand {
     public FinishRestore {
       topicIds = List.copyOf(topicIds);
     }
   }
 
   /** Ends the restore that has this topic, so that none of its topics can become visible. */
-  record AbandonRestore(UUID topicId) implements MetadataCommand {
+  @JsonTypeName("abandon_restore")
+  record AbandonRestore(@JsonProperty("topic_id") UUID topicId) implements MetadataCommand {
     public AbandonRestore {
       Objects.requireNonNull(topicId, "topicId");
     }
@@ -191,7 +195,8 @@ public sealed interface MetadataCommand {
    * Makes the topics fit the data groups after a recovery by hand. Each topic takes the place of
    * the one that has its name. Its id must not belong to a topic of another name.
    */
-  record PutTopics(List<Topic> topics) implements MetadataCommand {
+  @JsonTypeName("put_topics")
+  record PutTopics(@JsonProperty("topics") List<Topic> topics) implements MetadataCommand {
     public PutTopics {
       topics = List.copyOf(topics);
       if (topics.stream().anyMatch(Topic::internal)) {
@@ -207,7 +212,10 @@ public sealed interface MetadataCommand {
    * @param consumers the number of consumer ids that count as given
    * @param producers the number of producer ids that count as given
    */
-  record SkipIds(long consumers, long producers) implements MetadataCommand {
+  @JsonTypeName("skip_ids")
+  record SkipIds(
+      @JsonProperty("consumers") long consumers, @JsonProperty("producers") long producers)
+      implements MetadataCommand {
     public SkipIds {
       Arguments.check("consumer ids", consumers, 0, Integer.MAX_VALUE);
       Arguments.check("producer ids", producers, 0, Integer.MAX_VALUE);
@@ -217,12 +225,18 @@ public sealed interface MetadataCommand {
   /**
    * Creates, changes or deletes the queue of this name, if it still is as it was {@code before}.
    */
-  record ReplaceQueue(String name, Optional<Queue> before, Optional<Queue> after)
+  @JsonTypeName("replace_queue")
+  record ReplaceQueue(
+      @JsonProperty("name") String name,
+      @JsonProperty("before") Optional<Queue> before,
+      @JsonProperty("after") Optional<Queue> after)
       implements MetadataCommand {}
 
   /**
    * Gives the cluster its identity after the next split, and deals the partitions of each data
    * group among it and its children. Repeating it is harmless.
    */
-  record SplitCells(ClusterIdentity identity) implements MetadataCommand {}
+  @JsonTypeName("split_cells")
+  record SplitCells(@JsonProperty("identity") ClusterIdentity identity)
+      implements MetadataCommand {}
 }

@@ -1,12 +1,17 @@
 package io.ottla.state.metadata;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+
 /**
  * A registered producer. Immutable.
  *
  * @param id unique in the deployment, never reused
  * @param name a label; several producers may have the same one
  */
-public record Producer(long id, String name, long createdAtMs) {
+public record Producer(
+    @JsonProperty("id") long id,
+    @JsonProperty("name") String name,
+    @JsonProperty("created_at_ms") long createdAtMs) {
   public Producer {
     if (!Names.isLabel(name)) {
       throw new IllegalArgumentException("not a producer name");

@@ -1,5 +1,6 @@
 package io.ottla.state.metadata;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -12,11 +13,11 @@ import java.util.UUID;
  * @param webhook present if the server itself is the worker
  */
 public record Queue(
-    UUID id,
-    String name,
-    List<QueueSource> sources,
-    QueueSettings settings,
-    Optional<Webhook> webhook) {
+    @JsonProperty("id") UUID id,
+    @JsonProperty("name") String name,
+    @JsonProperty("sources") List<QueueSource> sources,
+    @JsonProperty("settings") QueueSettings settings,
+    @JsonProperty("webhook") Optional<Webhook> webhook) {
   public Queue {
     sources = List.copyOf(sources);
   }
@@ -28,7 +29,11 @@ public record Queue(
    * @param topicId the topic that had the name when the queue got it
    * @param startOffsets where the queue begins in the partitions that this topic had then
    */
-  public record QueueSource(long id, String topic, UUID topicId, List<Long> startOffsets) {
+  public record QueueSource(
+      @JsonProperty("id") long id,
+      @JsonProperty("topic") String topic,
+      @JsonProperty("topic_id") UUID topicId,
+      @JsonProperty("start_offsets") List<Long> startOffsets) {
     /** Returns where the queue begins. Later partitions and topics begin at their first event. */
     public long startOffset(Topic now, int partition) {
       return now.id().equals(topicId) && partition < startOffsets.size()
@@ -44,7 +49,11 @@ public record Queue(
    *     {@link #LATEST}
    */
   public record QueueSettings(
-      long fromMs, int leaseMs, int maxDeliveries, boolean ordered, boolean paused) {
+      @JsonProperty("from_ms") long fromMs,
+      @JsonProperty("lease_ms") int leaseMs,
+      @JsonProperty("max_deliveries") int maxDeliveries,
+      @JsonProperty("ordered") boolean ordered,
+      @JsonProperty("paused") boolean paused) {
     public static final long EARLIEST = -2;
     public static final long LATEST = -1;
     public static final int MIN_LEASE_MS = 1000;

@@ -1,5 +1,6 @@
 package io.ottla.state.metadata;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -12,7 +13,11 @@ import java.util.stream.IntStream;
  * @param groupOfPartition element p is the number of the data group that holds partition p
  */
 public record Topic(
-    UUID id, String name, List<Integer> groupOfPartition, TopicConfig config, long createdAtMs) {
+    @JsonProperty("id") UUID id,
+    @JsonProperty("name") String name,
+    @JsonProperty("group_of_partition") List<Integer> groupOfPartition,
+    @JsonProperty("config") TopicConfig config,
+    @JsonProperty("created_at_ms") long createdAtMs) {
   /** The most partitions a topic may have. */
   public static final int MAX_PARTITIONS = 1000;
 

@@ -1,5 +1,6 @@
 package io.ottla.state.metadata;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.storage.record.Compression;
 import java.util.Objects;
 import java.util.Optional;
@@ -17,13 +18,13 @@ import java.util.Optional;
  * @param maxRecordBytes the size of the largest record
  */
 public record TopicConfig(
-    double retentionHours,
-    long retentionBytes,
-    long segmentBytes,
-    Compression compression,
-    CleanupPolicy cleanupPolicy,
-    int maxRecordBytes,
-    TimestampType timestampType) {
+    @JsonProperty("retention_hours") double retentionHours,
+    @JsonProperty("retention_bytes") long retentionBytes,
+    @JsonProperty("segment_bytes") long segmentBytes,
+    @JsonProperty("compression") Compression compression,
+    @JsonProperty("cleanup_policy") CleanupPolicy cleanupPolicy,
+    @JsonProperty("max_record_bytes") int maxRecordBytes,
+    @JsonProperty("timestamp_type") TimestampType timestampType) {
   public static final double MS_PER_HOUR = 3_600_000;
 
   /** The longest retention that is not for ever: more than a hundred years. */

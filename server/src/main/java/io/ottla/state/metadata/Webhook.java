@@ -1,5 +1,6 @@
 package io.ottla.state.metadata;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
 
 /**
@@ -8,7 +9,10 @@ import java.util.List;
  * @param secrets the secret that signs, and perhaps the one before it
  * @param rotatedAtMs the wall clock's time at which the first secret was made
  */
-public record Webhook(String url, List<String> secrets, long rotatedAtMs) {
+public record Webhook(
+    @JsonProperty("url") String url,
+    @JsonProperty("secrets") List<String> secrets,
+    @JsonProperty("rotated_at_ms") long rotatedAtMs) {
   /** Shows nothing, as a URL may be a secret, too. */
   @Override
   public String toString() {

@@ -3,6 +3,7 @@ package io.ottla.state.partition;
 import static io.ottla.state.transaction.TransactionResult.BUSY;
 import static io.ottla.state.transaction.TransactionResult.DONE;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.replication.api.Entry;
 import io.ottla.state.partition.DataCommand.OfQueue;
 import io.ottla.state.partition.DataCommand.OfTransaction;
@@ -77,12 +78,12 @@ public final class StoreTransactions {
 
   /** The section of a checkpoint. */
   record SavedTransactions(
-      SavedPromises promises,
-      List<TransactionalId> ids,
-      SavedOpen open,
-      SortedMap<Integer, Integer> children,
-      long pausedUntilMs,
-      ByteBuffer sequences) {}
+      @JsonProperty("promises") SavedPromises promises,
+      @JsonProperty("ids") List<TransactionalId> ids,
+      @JsonProperty("open") SavedOpen open,
+      @JsonProperty("children") SortedMap<Integer, Integer> children,
+      @JsonProperty("pausedUntilMs") long pausedUntilMs,
+      @JsonProperty("sequences") ByteBuffer sequences) {}
 
   StoreTransactions(
       int group,

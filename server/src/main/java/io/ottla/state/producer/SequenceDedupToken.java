@@ -1,5 +1,7 @@
 package io.ottla.state.producer;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+
 /**
  * The statement of an HTTP producer about a batch. Its requests may arrive in any order within a
  * window. Immutable.
@@ -11,7 +13,11 @@ package io.ottla.state.producer;
  * @param timestampMs the timestamp of the batch's events that have none of their own
  */
 public record SequenceDedupToken(
-    ProducerKey producer, long sequence, Mark before, Mark after, long timestampMs)
+    @JsonProperty("producer") ProducerKey producer,
+    @JsonProperty("sequence") long sequence,
+    @JsonProperty("before") Mark before,
+    @JsonProperty("after") Mark after,
+    @JsonProperty("timestampMs") long timestampMs)
     implements DedupToken {
   /** Returns this claim for events that got another time. */
   public SequenceDedupToken at(long otherTimestampMs) {
@@ -24,7 +30,9 @@ public record SequenceDedupToken(
    * @param producerId the id from the registration
    * @param epoch the producer's epoch, which is 0
    */
-  public record ProducerKey(long producerId, short epoch) implements Comparable<ProducerKey> {
+  public record ProducerKey(
+      @JsonProperty("producerId") long producerId, @JsonProperty("epoch") short epoch)
+      implements Comparable<ProducerKey> {
     /** Returns the key of a producer of the HTTP interface. */
     public static ProducerKey ofHttp(long producerId) {
       return new ProducerKey(producerId, (short) 0);
@@ -45,7 +53,7 @@ public record SequenceDedupToken(
    * @param checksum the checksum of all events of the partition up to that one, including their
    *     line numbers
    */
-  public record Mark(long line, long checksum) {
+  public record Mark(@JsonProperty("line") long line, @JsonProperty("checksum") long checksum) {
     /** The mark before the first event. */
     public static final Mark START = new Mark(-1, 0);
   }

@@ -1,5 +1,6 @@
 package io.ottla.state.transaction;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import java.nio.ByteBuffer;
@@ -36,11 +37,11 @@ public final class OpenTransactions {
    *     splits have inherited the transaction
    */
   public record OpenTransaction(
-      ProducerKey producer,
-      long number,
-      int groups,
-      List<FirstWrite> writes,
-      List<HeldOffsets> held) {
+      @JsonProperty("producer") ProducerKey producer,
+      @JsonProperty("number") long number,
+      @JsonProperty("groups") int groups,
+      @JsonProperty("writes") List<FirstWrite> writes,
+      @JsonProperty("held") List<HeldOffsets> held) {
     public OpenTransaction with(FirstWrite write) {
       return new OpenTransaction(
           producer,
@@ -62,23 +63,30 @@ public final class OpenTransactions {
   }
 
   /** The offset at which a transaction begins in a partition. */
-  public record FirstWrite(UUID topicId, int partition, long offset) {}
+  public record FirstWrite(
+      @JsonProperty("topicId") UUID topicId,
+      @JsonProperty("partition") int partition,
+      @JsonProperty("offset") long offset) {}
 
   /**
    * Commits of a consumer group, as the payload of an entry that appends them to {@code
    * __consumer_offsets}.
    */
   public record HeldOffsets(
-      String group, SortedSet<TopicPartition> partitions, ByteBuffer commands) {
+      @JsonProperty("group") String group,
+      @JsonProperty("partitions") SortedSet<TopicPartition> partitions,
+      @JsonProperty("commands") ByteBuffer commands) {
     private boolean replaces(HeldOffsets older) {
       return group.equals(older.group) && partitions.containsAll(older.partitions);
     }
   }
 
   /** The last number of a producer that has ended here, and the entry time of that. */
-  public record Fence(long number, long sinceMs) {}
+  public record Fence(@JsonProperty("number") long number, @JsonProperty("sinceMs") long sinceMs) {}
 
-  public record SavedOpen(List<OpenTransaction> open, SortedMap<Long, Fence> fences) {}
+  public record SavedOpen(
+      @JsonProperty("open") List<OpenTransaction> open,
+      @JsonProperty("fences") SortedMap<Long, Fence> fences) {}
 
   /**
    * Returns whether a write under this number may be applied. It has to wait while the end of the

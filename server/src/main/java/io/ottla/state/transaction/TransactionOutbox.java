@@ -1,5 +1,6 @@
 package io.ottla.state.transaction;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.replication.api.Entry;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -34,7 +35,10 @@ public final class TransactionOutbox {
    *     may have given its partitions away
    * @param commands the payload of an entry
    */
-  public record PromisedPart(int group, int groups, ByteBuffer commands) {
+  public record PromisedPart(
+      @JsonProperty("group") int group,
+      @JsonProperty("groups") int groups,
+      @JsonProperty("commands") ByteBuffer commands) {
     /** The number of groups for a part that no split concerns. */
     public static final int ANY_GROUPS = Integer.MAX_VALUE;
 
@@ -47,7 +51,11 @@ public final class TransactionOutbox {
   }
 
   /** The place of a part in its home's journal. An index alone comes again after a recovery. */
-  public record PartNumber(long term, long index, int place) implements Comparable<PartNumber> {
+  public record PartNumber(
+      @JsonProperty("term") long term,
+      @JsonProperty("index") long index,
+      @JsonProperty("place") int place)
+      implements Comparable<PartNumber> {
     public static final PartNumber NONE = new PartNumber(-1, -1, 0);
     private static final Comparator<PartNumber> ORDER =
         Comparator.comparingLong(PartNumber::term)
@@ -64,9 +72,15 @@ public final class TransactionOutbox {
    * A part that is owed since this entry time. A parent has {@code passedOn} what came for the
    * partitions of its children.
    */
-  public record OwedPart(PartNumber number, long sinceMs, boolean passedOn, PromisedPart part) {}
+  public record OwedPart(
+      @JsonProperty("number") PartNumber number,
+      @JsonProperty("sinceMs") long sinceMs,
+      @JsonProperty("passedOn") boolean passedOn,
+      @JsonProperty("part") PromisedPart part) {}
 
-  public record SavedPromises(List<OwedPart> owed, SortedMap<Integer, PartNumber> keptByHome) {}
+  public record SavedPromises(
+      @JsonProperty("owed") List<OwedPart> owed,
+      @JsonProperty("keptByHome") SortedMap<Integer, PartNumber> keptByHome) {}
 
   public synchronized void owe(PromisedPart part, Entry entry, boolean isPassedOn) {
     newest =

@@ -1,6 +1,8 @@
 package io.ottla.state.transaction;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -9,26 +11,40 @@ import java.util.SortedSet;
  * A request of a producer, a timer or an operator about a transactional id. Its names are part of
  * the format. Immutable.
  */
-@JsonTypeInfo(use = JsonTypeInfo.Id.SIMPLE_NAME)
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 public sealed interface TransactionStep {
   /**
    * Gives the id to a producer with a new epoch, and aborts what is open.
    *
    * @param had what the producer had before; empty for one that starts
    */
-  record Enter(Optional<ProducerKey> had, int timeoutMs) implements TransactionStep {}
+  @JsonTypeName("Enter")
+  record Enter(
+      @JsonProperty("had") Optional<ProducerKey> had, @JsonProperty("timeoutMs") int timeoutMs)
+      implements TransactionStep {}
 
   /** Adds data groups to the open transaction, before anything is written to them. */
-  record JoinGroups(ProducerKey producer, SortedSet<Integer> groups, boolean mayBegin)
+  @JsonTypeName("JoinGroups")
+  record JoinGroups(
+      @JsonProperty("producer") ProducerKey producer,
+      @JsonProperty("groups") SortedSet<Integer> groups,
+      @JsonProperty("mayBegin") boolean mayBegin)
       implements TransactionStep {}
 
   /** Commits or aborts. Clients of KIP-890 get a new epoch for each transaction. */
-  record Finish(ProducerKey producer, boolean commits, boolean raisesEpoch)
+  @JsonTypeName("Finish")
+  record Finish(
+      @JsonProperty("producer") ProducerKey producer,
+      @JsonProperty("commits") boolean commits,
+      @JsonProperty("raisesEpoch") boolean raisesEpoch)
       implements TransactionStep {}
 
   /**
    * Aborts the transaction of this number, if it is open. Only after a time-out may its producer go
    * on (KIP-588).
    */
-  record ForceAbort(long number, boolean isTimeOut) implements TransactionStep {}
+  @JsonTypeName("ForceAbort")
+  record ForceAbort(
+      @JsonProperty("number") long number, @JsonProperty("isTimeOut") boolean isTimeOut)
+      implements TransactionStep {}
 }

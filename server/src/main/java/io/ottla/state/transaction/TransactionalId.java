@@ -1,5 +1,6 @@
 package io.ottla.state.transaction;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import java.util.Optional;
 import java.util.Set;
@@ -16,18 +17,22 @@ import java.util.TreeSet;
  * @param sinceMs the entry time at which the phase began
  */
 public record TransactionalId(
-    String name,
-    ProducerKey producer,
-    Optional<ProducerKey> former,
-    int timeoutMs,
-    long number,
-    TransactionPhase phase,
-    SortedSet<Integer> groups,
-    long sinceMs) {
+    @JsonProperty("name") String name,
+    @JsonProperty("producer") ProducerKey producer,
+    @JsonProperty("former") Optional<ProducerKey> former,
+    @JsonProperty("timeoutMs") int timeoutMs,
+    @JsonProperty("number") long number,
+    @JsonProperty("phase") TransactionPhase phase,
+    @JsonProperty("groups") SortedSet<Integer> groups,
+    @JsonProperty("sinceMs") long sinceMs) {
   public enum TransactionPhase {
+    @JsonProperty("EMPTY")
     EMPTY,
+    @JsonProperty("OPEN")
     OPEN,
+    @JsonProperty("COMMITTED")
     COMMITTED,
+    @JsonProperty("ABORTED")
     ABORTED
   }
 

@@ -2,6 +2,7 @@ package io.ottla.storage.archive;
 
 import com.fasterxml.jackson.annotation.JacksonInject;
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.OptBoolean;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -19,13 +20,14 @@ import java.util.regex.Pattern;
  *     there are none
  */
 public record BackupHeader(
-    String format,
-    int version,
-    String createdAt,
-    BackedUpCluster cluster,
-    boolean wholeCluster,
-    List<BackedUpTopic> topics,
-    @JacksonInject(value = "none", useInput = OptBoolean.TRUE)
+    @JsonProperty("format") String format,
+    @JsonProperty("version") int version,
+    @JsonProperty("created_at") String createdAt,
+    @JsonProperty("cluster") BackedUpCluster cluster,
+    @JsonProperty("whole_cluster") boolean wholeCluster,
+    @JsonProperty("topics") List<BackedUpTopic> topics,
+    @JsonProperty("queues")
+        @JacksonInject(value = "none", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_EMPTY)
         List<String> queues) {
   /** The name of the format. */
@@ -68,13 +70,13 @@ public record BackupHeader(
    * @param producersRegistered the number of producer ids that the cluster had given
    */
   public record BackedUpCluster(
-      String name,
-      int number,
-      int brokers,
-      int partitions,
-      double retentionHours,
-      long consumersRegistered,
-      long producersRegistered) {
+      @JsonProperty("name") String name,
+      @JsonProperty("number") int number,
+      @JsonProperty("brokers") int brokers,
+      @JsonProperty("partitions") int partitions,
+      @JsonProperty("retention_hours") double retentionHours,
+      @JsonProperty("consumers_registered") long consumersRegistered,
+      @JsonProperty("producers_registered") long producersRegistered) {
     public BackedUpCluster {
       requireName(name);
     }
@@ -86,15 +88,15 @@ public record BackupHeader(
    * @param partitions the offsets of each partition, from partition 0 on
    */
   public record BackedUpTopic(
-      String name,
-      double retentionHours,
-      long retentionBytes,
-      long segmentBytes,
-      String compression,
-      String cleanupPolicy,
-      int maxRecordBytes,
-      String timestampType,
-      List<BackedUpRange> partitions) {
+      @JsonProperty("name") String name,
+      @JsonProperty("retention_hours") double retentionHours,
+      @JsonProperty("retention_bytes") long retentionBytes,
+      @JsonProperty("segment_bytes") long segmentBytes,
+      @JsonProperty("compression") String compression,
+      @JsonProperty("cleanup_policy") String cleanupPolicy,
+      @JsonProperty("max_record_bytes") int maxRecordBytes,
+      @JsonProperty("timestamp_type") String timestampType,
+      @JsonProperty("partitions") List<BackedUpRange> partitions) {
     public BackedUpTopic {
       partitions = List.copyOf(partitions);
       requireName(name);
@@ -110,7 +112,8 @@ public record BackupHeader(
    * @param startOffset the first offset that may be read
    * @param endOffset the next offset, exclusive end
    */
-  public record BackedUpRange(long startOffset, long endOffset) {
+  public record BackedUpRange(
+      @JsonProperty("start_offset") long startOffset, @JsonProperty("end_offset") long endOffset) {
     public BackedUpRange {
       if (startOffset < 0 || endOffset < startOffset) {
         throw new IllegalArgumentException(

@@ -1,12 +1,10 @@
 package io.ottla.storage.archive;
 
-import java.util.List;
+import io.ottla.platform.json.JsonMappers;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.databind.DeserializationFeature;
-import tools.jackson.databind.InjectableValues;
 import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.PropertyNamingStrategies;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -16,9 +14,7 @@ import tools.jackson.databind.json.JsonMapper;
 final class BackupJson {
 
   private static final JsonMapper JSON =
-      JsonMapper.builder()
-          .injectableValues(new InjectableValues.Std().addValue("none", List.of()))
-          .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
+      JsonMappers.forPersistedRecords()
           .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
           .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
           .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)

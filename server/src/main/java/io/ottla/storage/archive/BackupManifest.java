@@ -1,5 +1,6 @@
 package io.ottla.storage.archive;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
 
 /**
@@ -10,7 +11,10 @@ import java.util.List;
  *     may be missing, and a restore leaves these topics out
  * @param groups the number of consumer groups
  */
-public record BackupManifest(List<Part> parts, List<String> deletedTopics, long groups) {
+public record BackupManifest(
+    @JsonProperty("parts") List<Part> parts,
+    @JsonProperty("deleted_topics") List<String> deletedTopics,
+    @JsonProperty("groups") long groups) {
   public BackupManifest {
     parts = List.copyOf(parts);
     deletedTopics = List.copyOf(deletedTopics);
@@ -23,5 +27,9 @@ public record BackupManifest(List<Part> parts, List<String> deletedTopics, long 
    * @param bytes the size of all files together
    * @param sha256 the SHA-256 of the files' bytes, one file after the other, in hexadecimal
    */
-  public record Part(String name, long files, long bytes, String sha256) {}
+  public record Part(
+      @JsonProperty("name") String name,
+      @JsonProperty("files") long files,
+      @JsonProperty("bytes") long bytes,
+      @JsonProperty("sha256") String sha256) {}
 }

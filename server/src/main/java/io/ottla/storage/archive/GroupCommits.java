@@ -1,9 +1,11 @@
 package io.ottla.storage.archive;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
 
 /** The committed offsets of one consumer group, which are a line of a backup. Immutable. */
-public record GroupCommits(String group, List<BackedUpCommit> offsets) {
+public record GroupCommits(
+    @JsonProperty("group") String group, @JsonProperty("offsets") List<BackedUpCommit> offsets) {
   public GroupCommits {
     offsets = List.copyOf(offsets);
   }
@@ -14,5 +16,9 @@ public record GroupCommits(String group, List<BackedUpCommit> offsets) {
    * @param offset the next offset to read, at most the partition's end in the backup
    * @param metadata the reader's own text; empty if there is none
    */
-  public record BackedUpCommit(String topic, int partition, long offset, String metadata) {}
+  public record BackedUpCommit(
+      @JsonProperty("topic") String topic,
+      @JsonProperty("partition") int partition,
+      @JsonProperty("offset") long offset,
+      @JsonProperty("metadata") String metadata) {}
 }

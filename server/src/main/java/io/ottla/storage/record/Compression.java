@@ -1,5 +1,6 @@
 package io.ottla.storage.record;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -11,10 +12,15 @@ import org.slf4j.LoggerFactory;
 
 /** The codecs of a record batch, with Kafka's ids. */
 public enum Compression {
+  @JsonProperty("none")
   NONE(0),
+  @JsonProperty("gzip")
   GZIP(1),
+  @JsonProperty("snappy")
   SNAPPY(2),
+  @JsonProperty("lz4")
   LZ4(3),
+  @JsonProperty("zstd")
   ZSTD(4);
 
   private final int id;

@@ -1,5 +1,6 @@
 package io.ottla.cluster.directory.identity;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.cluster.directory.identity.ClusterFile.Home;
 import java.util.Objects;
 import java.util.Optional;
@@ -16,12 +17,12 @@ import java.util.UUID;
  *     shows when {@code cluster.json} is an old copy.
  */
 record BrokerFile(
-    int version,
-    UUID clusterId,
-    int brokerId,
-    UUID incarnation,
-    long generation,
-    ClusterFile cluster) {
+    @JsonProperty("version") int version,
+    @JsonProperty("cluster_id") UUID clusterId,
+    @JsonProperty("broker_id") int brokerId,
+    @JsonProperty("incarnation") UUID incarnation,
+    @JsonProperty("generation") long generation,
+    @JsonProperty("cluster") ClusterFile cluster) {
   BrokerFile {
     Objects.requireNonNull(clusterId, "clusterId");
     Objects.requireNonNull(incarnation, "incarnation");

@@ -1,6 +1,7 @@
 package io.ottla.cluster.directory.identity;
 
 import io.ottla.platform.disk.Disk;
+import io.ottla.platform.json.JsonMappers;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -10,12 +11,9 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.DeserializationFeature;
-import tools.jackson.databind.InjectableValues;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectMapper;
-import tools.jackson.databind.PropertyNamingStrategies;
 import tools.jackson.databind.SerializationFeature;
-import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Reads and writes a small record as a JSON file that people can read, with a checksum that reveals
@@ -39,13 +37,7 @@ final class ChecksummedJson<T extends Record> {
   static final int VERSION = 2;
 
   private static final ObjectMapper JSON =
-      JsonMapper.builder()
-          .injectableValues(
-              new InjectableValues.Std()
-                  .addValue("false", false)
-                  .addValue("none", List.of())
-                  .addValue("zero", 0))
-          .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
+      JsonMappers.forPersistedRecords()
           .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
           .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
           .enable(SerializationFeature.INDENT_OUTPUT)

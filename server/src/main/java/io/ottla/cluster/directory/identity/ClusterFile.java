@@ -1,6 +1,7 @@
 package io.ottla.cluster.directory.identity;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
@@ -25,13 +26,13 @@ import org.jspecify.annotations.Nullable;
  * @param recovered the state of the last recovery by hand that concerned the metadata, if any
  */
 public record ClusterFile(
-    int version,
-    long revision,
-    ClusterStage state,
-    ClusterIdentity identity,
-    List<Home> brokers,
-    int kafkaPort,
-    Optional<Recovered> recovered) {
+    @JsonProperty("version") int version,
+    @JsonProperty("revision") long revision,
+    @JsonProperty("state") ClusterStage state,
+    @JsonProperty("identity") ClusterIdentity identity,
+    @JsonProperty("brokers") List<Home> brokers,
+    @JsonProperty("kafka_port") int kafkaPort,
+    @JsonProperty("recovered") Optional<Recovered> recovered) {
   /**
    * What is known of recoveries by hand in which the metadata may have gone back. It is kept here,
    * since the next recovery may give up any entry of the metadata.
@@ -39,7 +40,8 @@ public record ClusterFile(
    * @param isPending whether no start has ended the last one yet
    * @param skippedTo the counter up to which ids were left out by the last one that has ended
    */
-  public record Recovered(boolean isPending, long skippedTo) {}
+  public record Recovered(
+      @JsonProperty("is_pending") boolean isPending, @JsonProperty("skipped_to") long skippedTo) {}
 
   /**
    * The time of a broker on this node, in indexes of the deployment's group.
@@ -47,12 +49,15 @@ public record ClusterFile(
    * @param since the entry with which the directory came here; 0 if it was made with the cluster
    * @param leaving the last move for which the broker was stopped; 0 if there was none
    */
-  public record Stay(long since, long leaving) {}
+  public record Stay(@JsonProperty("since") long since, @JsonProperty("leaving") long leaving) {}
 
   /** The stages of a cluster's life. */
   public enum ClusterStage {
+    @JsonProperty("CREATING")
     CREATING,
+    @JsonProperty("READY")
     READY,
+    @JsonProperty("DELETING")
     DELETING
   }
 
@@ -71,12 +76,12 @@ public record ClusterFile(
    * @param stay what the directory has to do with moves; empty if the broker has never come or left
    */
   record Home(
-      int id,
-      UUID incarnation,
-      long generation,
-      boolean starting,
-      String dataDirectory,
-      @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Stay> stay) {
+      @JsonProperty("id") int id,
+      @JsonProperty("incarnation") UUID incarnation,
+      @JsonProperty("generation") long generation,
+      @JsonProperty("starting") boolean starting,
+      @JsonProperty("data_directory") String dataDirectory,
+      @JsonProperty("stay") @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Stay> stay) {
     Home {
       Objects.requireNonNull(incarnation, "incarnation");
       Objects.requireNonNull(dataDirectory, "dataDirectory");

@@ -1,5 +1,6 @@
 package io.ottla.cluster.directory.identity;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -17,12 +18,12 @@ import java.util.UUID;
  * @param logDirectories the log directories of the clusters, each once
  */
 record DeploymentFile(
-    int version,
-    int format,
-    UUID deploymentId,
-    long revision,
-    int nextClusterNumber,
-    List<String> logDirectories) {
+    @JsonProperty("version") int version,
+    @JsonProperty("format") int format,
+    @JsonProperty("deployment_id") UUID deploymentId,
+    @JsonProperty("revision") long revision,
+    @JsonProperty("next_cluster_number") int nextClusterNumber,
+    @JsonProperty("log_directories") List<String> logDirectories) {
   /**
    * The format that this build writes. It is raised whenever an older build must not open files of
    * a newer one.

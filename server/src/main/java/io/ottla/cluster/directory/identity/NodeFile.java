@@ -1,5 +1,6 @@
 package io.ottla.cluster.directory.identity;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -22,14 +23,14 @@ import java.util.stream.IntStream;
  * @param starts the starts of this directory, and those that were seen of all nodes
  */
 public record NodeFile(
-    int version,
-    long revision,
-    UUID uuid,
-    UUID deploymentId,
-    List<UUID> nodes,
-    List<Integer> replaced,
-    boolean joined,
-    NodeIncarnations starts) {
+    @JsonProperty("version") int version,
+    @JsonProperty("revision") long revision,
+    @JsonProperty("uuid") UUID uuid,
+    @JsonProperty("deployment_id") UUID deploymentId,
+    @JsonProperty("nodes") List<UUID> nodes,
+    @JsonProperty("replaced") List<Integer> replaced,
+    @JsonProperty("joined") boolean joined,
+    @JsonProperty("starts") NodeIncarnations starts) {
   /** The id of no deployment. */
   public static final UUID NONE = new UUID(0, 0);
 

@@ -1,5 +1,6 @@
 package io.ottla.cluster.directory.identity;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -19,7 +20,8 @@ import java.util.UUID;
  * @param seen the marks with which nodes have taken part, this one included. A node has several
  *     only while it is not known that one follows from the other
  */
-public record NodeIncarnations(List<StartMark> own, List<StartMark> seen) {
+public record NodeIncarnations(
+    @JsonProperty("own") List<StartMark> own, @JsonProperty("seen") List<StartMark> seen) {
   /** The number of starts that are remembered. A mark from before them condemns nobody. */
   private static final int KEPT_STARTS = 16;
 
@@ -35,7 +37,11 @@ public record NodeIncarnations(List<StartMark> own, List<StartMark> seen) {
    * @param run the random id of that start, which tells two copies with equal numbers apart
    * @param beat a number that grows every few seconds while the node runs
    */
-  public record StartMark(UUID node, long start, UUID run, long beat) {
+  public record StartMark(
+      @JsonProperty("node") UUID node,
+      @JsonProperty("start") long start,
+      @JsonProperty("run") UUID run,
+      @JsonProperty("beat") long beat) {
     /** The order of the marks that one directory has made. */
     public static final Comparator<StartMark> ORDER =
         Comparator.comparingLong(StartMark::start).thenComparingLong(StartMark::beat);

@@ -1,5 +1,6 @@
 package io.ottla.cluster.directory.identity;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.platform.disk.Disk;
 import io.ottla.replication.recovery.RecoverySwap;
 import java.io.IOException;
@@ -22,7 +23,12 @@ import java.util.Optional;
  * @param aside the suffix of the directories that take the members' former files
  * @param swap the steps to carry out
  */
-record RecoveryFile(int version, int group, int from, String aside, RecoverySwap swap) {
+record RecoveryFile(
+    @JsonProperty("version") int version,
+    @JsonProperty("group") int group,
+    @JsonProperty("from") int from,
+    @JsonProperty("aside") String aside,
+    @JsonProperty("swap") RecoverySwap swap) {
   private static final List<String> NAMES = List.of("recovery.json", "recovery.copy");
 
   RecoveryFile {
