@@ -1,5 +1,6 @@
 package io.ottla.server;
 
+import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries.NodeOrder;
 import io.ottla.platform.disk.Disk;
 import io.ottla.security.token.TokenFile;
@@ -92,6 +93,7 @@ final class SharedTokens implements TokenReplicator, AutoCloseable {
   }
 
   /** Has a node take the agreed tokens at once, so that a new token works on any node. */
+  @JsonTypeName("reload_tokens")
   record TakeTokens() implements NodeOrder {}
 
   /** Takes a step soon, and waits for it. */

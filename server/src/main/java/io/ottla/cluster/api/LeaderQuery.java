@@ -1,5 +1,7 @@
 package io.ottla.cluster.api;
 
+import com.fasterxml.jackson.annotation.JsonTypeName;
+import io.ottla.replication.rpc.RpcRequest;
 import io.ottla.state.group.model.GroupTable;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.OffsetLookup;
@@ -15,8 +17,6 @@ import io.ottla.state.transaction.OpenTransactions.FirstWrite;
 import io.ottla.state.transaction.OpenTransactions.OpenTransaction;
 import io.ottla.state.transaction.TransactionalId;
 import io.ottla.storage.log.LogTransactions.TransactionRange;
-import io.ottla.storage.segment.BatchPosition;
-import io.ottla.storage.segment.SegmentDigest;
 import io.ottla.storage.segment.SegmentSummary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -26,12 +26,14 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.type.TypeFactory;
 
 /**
  * A question to the replica that leads a data group, wherever it is. It changes nothing. Questions
  * and answers travel as JSON. Immutable.
  */
-public sealed interface LeaderQuery<T> {
+public sealed interface LeaderQuery<T> extends RpcRequest<T> {
   T of(LeaderReplica led) throws IOException;
 
   /** Returns whether the leader must prove first that it still leads. */
@@ -48,6 +50,7 @@ public sealed interface LeaderQuery<T> {
   }
 
   /** The settings of a topic's partitions in the group, by partition. */
+  @JsonTypeName("topic_configs")
   record TopicConfigs(UUID topicId) implements LeaderQuery<Map<Integer, PartitionConfig>> {
     @Override
     public Map<Integer, PartitionConfig> of(LeaderReplica led) {
@@ -60,6 +63,7 @@ public sealed interface LeaderQuery<T> {
   /**
    * The answers of some partitions of a queue, in their order; empty where the queue is not open.
    */
+  @JsonTypeName("query_queue")
   record AboutQueue<A>(List<QueueKey> keys, QueueRules rules, long clockMs, QueueQuery<A> question)
       implements LeaderQuery<List<Optional<A>>> {
     @Override
@@ -70,6 +74,14 @@ public sealed interface LeaderQuery<T> {
     @Override
     public boolean needsProof() {
       return !question.isHint();
+    }
+
+    @Override
+    public JavaType responseType(TypeFactory types) {
+      JavaType result =
+          types.constructType(question.getClass()).findTypeParameters(QueueQuery.class)[0];
+      return types.constructCollectionType(
+          List.class, types.constructParametricType(Optional.class, result));
     }
   }
 
@@ -85,6 +97,7 @@ public sealed interface LeaderQuery<T> {
       List<TransactionalId> coordinated,
       Map<Long, List<FirstWrite>> writes) {}
 
+  @JsonTypeName("describe_transactions")
   record ReportTransactions(boolean needsProof) implements LeaderQuery<TransactionReport> {
     @Override
     public TransactionReport of(LeaderReplica led) {
@@ -103,8 +116,14 @@ public sealed interface LeaderQuery<T> {
    * Batches as a backup wants them: neither aborted transactions nor these have records. Empty if
    * the offset is not there.
    */
+  @JsonTypeName("read_backup_batches")
   record BatchesWithout(PartitionId id, long offset, int maxBytes, List<TransactionRange> undecided)
       implements ReaderQuestion<Optional<ByteBuffer>> {
+    @Override
+    public boolean returnsBatches() {
+      return true;
+    }
+
     @Override
     public Optional<ByteBuffer> of(LeaderReplica led) throws IOException {
       PartitionReplica replica = led.partition(id.topicId(), id.partition()).orElse(null);
@@ -112,6 +131,7 @@ public sealed interface LeaderQuery<T> {
     }
   }
 
+  @JsonTypeName("has_partitions")
   record HasPartitions() implements LeaderQuery<Boolean> {
     @Override
     public Boolean of(LeaderReplica led) {
@@ -119,6 +139,7 @@ public sealed interface LeaderQuery<T> {
     }
   }
 
+  @JsonTypeName("consumer_groups")
   record ConsumerGroups() implements LeaderQuery<GroupTable> {
     @Override
     public GroupTable of(LeaderReplica led) {
@@ -126,6 +147,7 @@ public sealed interface LeaderQuery<T> {
     }
   }
 
+  @JsonTypeName("producers_last_used")
   record ProducersLastUsed() implements LeaderQuery<Map<Long, Long>> {
     @Override
     public Map<Long, Long> of(LeaderReplica led) {
@@ -133,6 +155,7 @@ public sealed interface LeaderQuery<T> {
     }
   }
 
+  @JsonTypeName("event_ids")
   record IdsBelow(PartitionId id, long endOffset) implements LeaderQuery<List<IdWindow.Snapshot>> {
     @Override
     public List<IdWindow.Snapshot> of(LeaderReplica led) {
@@ -140,6 +163,7 @@ public sealed interface LeaderQuery<T> {
     }
   }
 
+  @JsonTypeName("size_from_offset")
   record SizeFrom(PartitionId id, long offset) implements ReaderQuestion<Long> {
     @Override
     public Long of(LeaderReplica led) throws IOException {
@@ -147,6 +171,7 @@ public sealed interface LeaderQuery<T> {
     }
   }
 
+  @JsonTypeName("offset_for_timestamp")
   record OffsetAt(PartitionId id, long timestampMs) implements ReaderQuestion<OffsetLookup> {
     @Override
     public OffsetLookup of(LeaderReplica led) throws IOException {
@@ -154,6 +179,7 @@ public sealed interface LeaderQuery<T> {
     }
   }
 
+  @JsonTypeName("latest_timestamp")
   record LatestTime(PartitionId id) implements ReaderQuestion<OffsetLookup> {
     @Override
     public OffsetLookup of(LeaderReplica led) throws IOException {
@@ -161,6 +187,7 @@ public sealed interface LeaderQuery<T> {
     }
   }
 
+  @JsonTypeName("approximate_offset")
   record OffsetNear(PartitionId id, long timestampMs) implements ReaderQuestion<OptionalLong> {
     @Override
     public OptionalLong of(LeaderReplica led) throws IOException {
@@ -168,6 +195,7 @@ public sealed interface LeaderQuery<T> {
     }
   }
 
+  @JsonTypeName("first_timestamp")
   record FirstTime(PartitionId id, long offset) implements ReaderQuestion<OptionalLong> {
     @Override
     public OptionalLong of(LeaderReplica led) throws IOException {
@@ -175,6 +203,7 @@ public sealed interface LeaderQuery<T> {
     }
   }
 
+  @JsonTypeName("list_segments")
   record SegmentsOf(PartitionId id) implements ReaderQuestion<List<SegmentSummary>> {
     @Override
     public List<SegmentSummary> of(LeaderReplica led) {
@@ -182,27 +211,12 @@ public sealed interface LeaderQuery<T> {
     }
   }
 
+  @JsonTypeName("corrupt_range")
   record DamageAt(PartitionId id, long offset)
       implements ReaderQuestion<Optional<PartitionReader.Range>> {
     @Override
     public Optional<PartitionReader.Range> of(LeaderReplica led) {
       return led.reader().damageAt(id.topicId(), id.partition(), offset);
-    }
-  }
-
-  record BatchAt(PartitionId id, BatchPosition place)
-      implements ReaderQuestion<Optional<ByteBuffer>> {
-    @Override
-    public Optional<ByteBuffer> of(LeaderReplica led) throws IOException {
-      return led.reader().batchAt(id.topicId(), id.partition(), place);
-    }
-  }
-
-  record DigestOf(PartitionId id, SegmentSummary upTo)
-      implements ReaderQuestion<Optional<SegmentDigest>> {
-    @Override
-    public Optional<SegmentDigest> of(LeaderReplica led) throws IOException {
-      return led.reader().digest(id.topicId(), id.partition(), upTo);
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.ottla.cluster.api;
 
-import java.io.IOException;
+import io.ottla.replication.rpc.RpcDispatcher.RpcHandler;
+import io.ottla.replication.rpc.RpcRequest;
 import java.util.Map;
 import java.util.Optional;
 
@@ -13,29 +14,17 @@ public interface PeerQueries {
    * A question whose answer is an {@code A}. Both are records that travel as JSON. It may arrive
    * twice.
    */
-  interface NodeQuestion<A extends Record> {
-    Class<A> answerType();
-  }
-
-  /** Answers one type of questions. */
-  interface NodeAnswers<Q, A> {
-    A to(Q question) throws IOException, InterruptedException;
-  }
+  interface NodeQuestion<A extends Record> extends RpcRequest<A> {}
 
   /** The answer to a question that only has an effect. */
   record Obeyed() {}
 
   /** A question that only has an effect. */
-  interface NodeOrder extends NodeQuestion<Obeyed> {
-    @Override
-    default Class<Obeyed> answerType() {
-      return Obeyed.class;
-    }
-  }
+  interface NodeOrder extends NodeQuestion<Obeyed> {}
 
   /** Answers questions of this type from now on. */
   default <A extends Record, Q extends Record & NodeQuestion<A>> void answer(
-      Class<Q> type, NodeAnswers<Q, A> answers) {}
+      Class<Q> type, RpcHandler<Q, A> answers) {}
 
   /** Asks one node; empty if it does not answer within seconds. */
   default <A extends Record, Q extends Record & NodeQuestion<A>> Optional<A> ask(

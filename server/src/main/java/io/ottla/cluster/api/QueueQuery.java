@@ -1,6 +1,7 @@
 package io.ottla.cluster.api;
 
-import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.state.queue.DeliveryRange;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueState;
@@ -11,17 +12,18 @@ import java.util.List;
  * A question to the state of a queue in one partition, which may be asked from another node.
  * Immutable.
  */
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 public sealed interface QueueQuery<T> {
   T of(QueueState.Moment state);
 
   /**
    * Returns whether the answer only guides a worker, so that it needs no proof. The entry decides.
    */
-  @JsonIgnore
   default boolean isHint() {
     return this instanceof DueEvents || this instanceof UntilDueMs || this instanceof AwaitsAck;
   }
 
+  @JsonTypeName("due_events")
   record DueEvents(long enough) implements QueueQuery<Long> {
     @Override
     public Long of(QueueState.Moment state) {
@@ -29,6 +31,7 @@ public sealed interface QueueQuery<T> {
     }
   }
 
+  @JsonTypeName("time_until_due")
   record UntilDueMs() implements QueueQuery<Long> {
     @Override
     public Long of(QueueState.Moment state) {
@@ -36,6 +39,7 @@ public sealed interface QueueQuery<T> {
     }
   }
 
+  @JsonTypeName("holds_lease")
   record HoldsLease(long lease) implements QueueQuery<Boolean> {
     @Override
     public Boolean of(QueueState.Moment state) {
@@ -43,6 +47,7 @@ public sealed interface QueueQuery<T> {
     }
   }
 
+  @JsonTypeName("awaits_ack")
   record AwaitsAck(Ack ack) implements QueueQuery<Boolean> {
     @Override
     public Boolean of(QueueState.Moment state) {
@@ -50,6 +55,7 @@ public sealed interface QueueQuery<T> {
     }
   }
 
+  @JsonTypeName("first_overdue")
   record FirstOverdue() implements QueueQuery<Long> {
     @Override
     public Long of(QueueState.Moment state) {
@@ -57,6 +63,7 @@ public sealed interface QueueQuery<T> {
     }
   }
 
+  @JsonTypeName("first_unfinished")
   record FirstUnfinished() implements QueueQuery<Long> {
     @Override
     public Long of(QueueState.Moment state) {
@@ -64,6 +71,7 @@ public sealed interface QueueQuery<T> {
     }
   }
 
+  @JsonTypeName("dead_letters")
   record DeadFrom(long offset) implements QueueQuery<List<DeliveryRange>> {
     @Override
     public List<DeliveryRange> of(QueueState.Moment state) {
@@ -71,6 +79,7 @@ public sealed interface QueueQuery<T> {
     }
   }
 
+  @JsonTypeName("count_events")
   record CountEvents() implements QueueQuery<QueueCounts> {
     @Override
     public QueueCounts of(QueueState.Moment state) {

@@ -1,12 +1,11 @@
 package io.ottla.cluster.forwarding;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.forwarding.LeaderRpc.ChangesRequest;
-import io.ottla.cluster.forwarding.LeaderRpc.ReadRequest;
+import io.ottla.cluster.forwarding.PartitionChangeTracker.PartitionChanges;
+import io.ottla.cluster.forwarding.PartitionChangeTracker.PartitionChangesRequest;
+import io.ottla.cluster.forwarding.PartitionReadRequest.ReadResponse;
 import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.DataCommand;
@@ -25,15 +24,6 @@ import java.util.Optional;
 
 /** Answers other nodes for a data group that is led here. Thread-safe. */
 final class DataGroupService extends LeaderService {
-  /**
-   * The first byte of the answer to a read. Two offsets follow, and then batches; or else a
-   * sentence about damage.
-   */
-  static final byte BATCHES = 0;
-
-  static final byte OUT_OF_RANGE = 1;
-  static final byte NO_PARTITION = 2;
-  static final byte DAMAGED = 3;
 
   private static final int MOST_READ_BYTES = 1 << 20;
 
@@ -45,6 +35,9 @@ final class DataGroupService extends LeaderService {
     super(group);
     this.cluster = cluster;
     this.ledger = ledger;
+    dispatcher.register(PartitionReadRequest.class, this::read);
+    dispatcher.register(PartitionChangesRequest.class, this::changes);
+    dispatcher.registerSubtypes(LeaderQuery.class, this::query);
   }
 
   /**
@@ -95,55 +88,39 @@ final class DataGroupService extends LeaderService {
         : Optional.empty();
   }
 
-  @Override
-  byte[] answer(LeaderRpc call, ByteBuffer body) throws IOException, InterruptedException {
-    LeaderReplica led =
-        cluster
-            .dataGroup(group.number())
-            .ledHere()
-            .orElseThrow(() -> new IOException("the broker does not run"));
-    if (call == LeaderRpc.READ) {
-      return read(led.reader(), LeaderRpcCodec.read(body, ReadRequest.class));
-    }
-    if (call == LeaderRpc.QUESTION) {
-      LeaderQuery<?> question = LeaderRpcCodec.read(body, LeaderQuery.class);
-      if (question.needsProof()) {
-        requireProof();
-      }
-      return LeaderRpcCodec.writeAnswer(question.of(led));
-    }
-    ChangesRequest asked = LeaderRpcCodec.read(body, ChangesRequest.class);
-    if (!asked.waits()) {
+  private LeaderReplica localLeader() throws IOException {
+    return cluster
+        .dataGroup(group.number())
+        .ledHere()
+        .orElseThrow(() -> new IOException("the broker does not run"));
+  }
+
+  private Object query(LeaderQuery<?> query) throws IOException {
+    LeaderReplica leader = localLeader();
+    if (query.needsProof()) {
       requireProof();
     }
-    return LeaderRpcCodec.write(ledger.changes(led, asked));
+    return query.of(leader);
   }
 
-  private static byte[] read(PartitionReader reader, ReadRequest asked) throws IOException {
-    ByteBuffer none = ByteBuffer.allocate(0);
-    try {
-      return switch (reader.read(
-          asked.id().topicId(),
-          asked.id().partition(),
-          asked.offset(),
-          Math.min(asked.maxBytes(), MOST_READ_BYTES))) {
-        case PartitionRead.Batches(ByteBuffer bytes, long start, long end) ->
-            bytes(BATCHES, start, end, bytes);
-        case PartitionRead.OutOfRange(long start, long end) ->
-            bytes(OUT_OF_RANGE, start, end, none);
-        case PartitionRead.NoSuchPartition _ -> bytes(NO_PARTITION, 0, 0, none);
-      };
-    } catch (CorruptBatchException e) {
-      return bytes(DAMAGED, 0, 0, UTF_8.encode(e.getMessage()));
+  private PartitionChanges changes(PartitionChangesRequest request)
+      throws IOException, InterruptedException {
+    LeaderReplica leader = localLeader();
+    if (!request.waits()) {
+      requireProof();
     }
+    return ledger.changes(leader, request);
   }
 
-  private static byte[] bytes(byte kind, long start, long end, ByteBuffer rest) {
-    return ByteBuffer.allocate(1 + 2 * Long.BYTES + rest.remaining())
-        .put(kind)
-        .putLong(start)
-        .putLong(end)
-        .put(rest)
-        .array();
+  private ReadResponse read(PartitionReadRequest request) throws IOException {
+    PartitionReader reader = localLeader().reader();
+    int maxBytes = Math.min(request.maxBytes(), MOST_READ_BYTES);
+    try {
+      PartitionRead read =
+          reader.read(request.id().topicId(), request.id().partition(), request.offset(), maxBytes);
+      return new ReadResponse(Optional.of(read), "");
+    } catch (CorruptBatchException e) {
+      return new ReadResponse(Optional.empty(), String.valueOf(e.getMessage()));
+    }
   }
 }

@@ -4,6 +4,8 @@ import io.ottla.cluster.forwarding.LeaderRpc.RoundAnswer;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.rpc.PeerConnection;
+import io.ottla.replication.rpc.RpcCodec;
+import io.ottla.replication.rpc.RpcRequest;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.SocketException;
@@ -77,8 +79,8 @@ final class LeaderClient {
       return new RoundOutcome.NotAppended("node " + node + " leads, and cannot be reached");
     }
     try {
-      return LeaderRpcCodec.read(
-              call(connection, LeaderRpc.ROUND, payload, ROUND_LIMIT), RoundAnswer.class)
+      return RpcCodec.decodeResponse(
+              RoundAnswer.class, call(connection, LeaderRpc.ROUND, payload, ROUND_LIMIT))
           .outcome();
     } catch (IOException e) {
       return new RoundOutcome.Unknown("node " + node + " leads, and did not say what became of it");
@@ -89,11 +91,9 @@ final class LeaderClient {
    * Makes a call that changes nothing. Reads take turns, so that a thousand readers do not open a
    * thousand connections.
    */
-  ByteBuffer ask(LeaderRpc kind, Object request) throws IOException {
-    int permits = kind == LeaderRpc.CHANGES ? 0 : 1;
-    ByteBuffer body = ByteBuffer.wrap(LeaderRpcCodec.write(request));
+  <R> R ask(RpcRequest<R> request) throws IOException {
     try {
-      if (permits > 0 && !reads.tryAcquire(LIMIT.toNanos(), TimeUnit.NANOSECONDS)) {
+      if (!reads.tryAcquire(LIMIT.toNanos(), TimeUnit.NANOSECONDS)) {
         throw new IOException("node " + node + " is busy");
       }
     } catch (InterruptedException e) {
@@ -101,12 +101,26 @@ final class LeaderClient {
       throw new IOException("interrupted", e);
     }
     try {
-      return call(take(false), kind, body, LIMIT);
-    } catch (EOFException | SocketException e) {
-      return call(take(true), kind, body, LIMIT); // a kept connection may have ended
+      return sendUnthrottled(request);
     } finally {
-      reads.release(permits);
+      reads.release();
     }
+  }
+
+  /**
+   * Sends a read-only request outside the limit on concurrent reads. For long polls and read
+   * barriers, which must neither occupy a permit nor wait for one.
+   */
+  <R> R sendUnthrottled(RpcRequest<R> request) throws IOException {
+    ByteBuffer body = ByteBuffer.wrap(RpcCodec.encodeRequest(request));
+    ByteBuffer response;
+    try {
+      response = call(take(false), LeaderRpc.REQUEST, body, LIMIT);
+    } catch (EOFException | SocketException e) {
+      // The leader may have closed a pooled connection.
+      response = call(take(true), LeaderRpc.REQUEST, body, LIMIT);
+    }
+    return RpcCodec.decodeResponse(request, response);
   }
 
   private ByteBuffer call(

@@ -2,9 +2,9 @@ package io.ottla.cluster.forwarding;
 
 import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.rpc.Frame;
+import io.ottla.replication.rpc.RpcRequest;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.partition.CommandResult;
-import io.ottla.state.partition.PartitionId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -22,12 +22,8 @@ enum LeaderRpc {
    * repeated.
    */
   ROUND(2),
-  /** Asks for the summaries of partitions, or for the metadata, as far as they have changed. */
-  CHANGES(3),
-  /** Reads batches. */
-  READ(4),
-  /** Asks a {@link LeaderQuery}. */
-  QUESTION(5);
+  /** A read-only {@link RpcRequest}. */
+  REQUEST(3);
 
   /** The longest wait of a leader for its proof, and for changes. */
   static final Duration WAIT = Duration.ofSeconds(2);
@@ -37,14 +33,6 @@ enum LeaderRpc {
   LeaderRpc(int kind) {
     this.kind = kind;
   }
-
-  /**
-   * @param known the version of the summaries, or the index of the metadata, that the caller has
-   * @param waits whether to wait for a change. Otherwise the leader proves that it leads
-   */
-  record ChangesRequest(long known, boolean waits) {}
-
-  record ReadRequest(PartitionId id, long offset, int maxBytes) {}
 
   /**
    * The answer to a round. Without a failure, it was applied with one of the two kinds of results.

@@ -6,12 +6,17 @@ import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
 import io.ottla.replication.rpc.Frame;
 import io.ottla.replication.rpc.PeerService;
 import io.ottla.replication.rpc.PeerService.Answers;
+import io.ottla.replication.rpc.RpcCodec;
+import io.ottla.replication.rpc.RpcDispatcher;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /** Answers other nodes while a group is led here, in the term that they mean. Thread-safe. */
 abstract class LeaderService implements PeerService {
   final ForwardingReplicationGroup group;
+
+  /** Subclasses register the handlers of their read-only requests here. */
+  final RpcDispatcher dispatcher = new RpcDispatcher();
 
   LeaderService(ForwardingReplicationGroup group) {
     this.group = group;
@@ -20,9 +25,6 @@ abstract class LeaderService implements PeerService {
   /** Appends a round of another node, in this term or not at all. */
   abstract RoundOutcome takeRound(long term, ByteBuffer payload)
       throws IOException, InterruptedException;
-
-  /** Answers any other call. */
-  abstract byte[] answer(LeaderRpc call, ByteBuffer body) throws IOException, InterruptedException;
 
   final void requireProof() throws IOException {
     if (!group.provesLead(System.nanoTime(), true)) {
@@ -53,13 +55,13 @@ abstract class LeaderService implements PeerService {
     long term = body.getLong();
     String notLeading = "term " + term + " has no leader here";
     if (call == LeaderRpc.ROUND) {
-      return LeaderRpcCodec.write(
+      return RpcCodec.encodeResponse(
           RoundAnswer.of(
               leads(term)
                   ? takeRound(term, body.slice())
                   : new RoundOutcome.NotAppended(notLeading)));
     }
-    byte[] answer = leads(term) ? answer(call, body) : null;
+    byte[] answer = leads(term) ? dispatcher.dispatch(body) : null;
     if (answer == null || !leads(term)) {
       throw new IOException(notLeading);
     }

@@ -1,8 +1,9 @@
 package io.ottla.cluster.forwarding;
 
-import io.ottla.cluster.forwarding.LeaderRpc.ChangesRequest;
+import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.rpc.RpcRequest;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCodec;
 import io.ottla.state.metadata.MetadataStateMachine;
@@ -38,6 +39,16 @@ final class MetadataFeed extends LeaderService {
   /** The newest entries, by the index of the view to which each applies. */
   private final ConcurrentSkipListMap<Long, Entry> entries = new ConcurrentSkipListMap<>();
 
+  /**
+   * Requests the metadata entries that the caller lacks.
+   *
+   * @param known the last applied index that the caller has
+   * @param waits whether to long-poll for a change; otherwise the leader confirms its leadership
+   */
+  @JsonTypeName("metadata_changes")
+  private record MetadataChangesRequest(long known, boolean waits)
+      implements RpcRequest<MetadataChanges> {}
+
   private record MetadataChanges(Optional<ByteBuffer> whole, List<Entry> entries) {}
 
   MetadataFeed(
@@ -45,6 +56,7 @@ final class MetadataFeed extends LeaderService {
     super(group);
     this.view = view;
     this.publish = publish;
+    dispatcher.register(MetadataChangesRequest.class, this::changes);
   }
 
   /** Called by the apply thread, before the next view is published. */
@@ -72,28 +84,26 @@ final class MetadataFeed extends LeaderService {
         .join();
   }
 
-  @Override
-  byte[] answer(LeaderRpc call, ByteBuffer body) throws IOException, InterruptedException {
-    ChangesRequest asked = LeaderRpcCodec.read(body, ChangesRequest.class);
-    if (asked.waits()) {
-      awaitAfter(asked.known());
+  private MetadataChanges changes(MetadataChangesRequest request)
+      throws IOException, InterruptedException {
+    if (request.waits()) {
+      awaitAfter(request.known());
     } else {
       requireProof();
     }
     ClusterView now = view.get();
     List<Entry> lacking = new ArrayList<>();
-    for (long index = asked.known();
+    for (long index = request.known();
         index < now.appliedIndex();
         index = lacking.getLast().index()) {
       Entry next = entries.get(index);
       if (next == null) {
-        return LeaderRpcCodec.write(
-            new MetadataChanges(
-                Optional.of(ByteBuffer.wrap(MetadataCodec.encodeView(now))), List.of()));
+        return new MetadataChanges(
+            Optional.of(ByteBuffer.wrap(MetadataCodec.encodeView(now))), List.of());
       }
       lacking.add(next);
     }
-    return LeaderRpcCodec.write(new MetadataChanges(Optional.empty(), lacking));
+    return new MetadataChanges(Optional.empty(), lacking);
   }
 
   private synchronized void awaitAfter(long index) throws InterruptedException {
@@ -124,10 +134,7 @@ final class MetadataFeed extends LeaderService {
     }
     try {
       ClusterView next = view.get();
-      var changes =
-          LeaderRpcCodec.read(
-              line.ask(LeaderRpc.CHANGES, new ChangesRequest(next.appliedIndex(), waits)),
-              MetadataChanges.class);
+      var changes = line.sendUnthrottled(new MetadataChangesRequest(next.appliedIndex(), waits));
       if (changes.whole().isPresent()) {
         byte[] whole = new byte[changes.whole().get().remaining()];
         changes.whole().get().get(whole);

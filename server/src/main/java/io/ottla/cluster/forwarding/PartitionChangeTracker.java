@@ -1,6 +1,7 @@
 package io.ottla.cluster.forwarding;
 
-import io.ottla.cluster.forwarding.LeaderRpc.ChangesRequest;
+import com.fasterxml.jackson.annotation.JsonTypeName;
+import io.ottla.replication.rpc.RpcRequest;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionSummary;
@@ -36,6 +37,16 @@ final class PartitionChangeTracker {
   private record VersionedSummary(long version, PartitionSummary summary) {}
 
   /**
+   * Requests the partition summaries that the caller lacks.
+   *
+   * @param known the version of the summaries that the caller has
+   * @param waits whether to long-poll for a change; otherwise the leader confirms its leadership
+   */
+  @JsonTypeName("partition_changes")
+  record PartitionChangesRequest(long known, boolean waits)
+      implements RpcRequest<PartitionChanges> {}
+
+  /**
    * @param isAll whether the summaries are those of all partitions, and not only of the changed
    *     ones
    */
@@ -52,7 +63,8 @@ final class PartitionChangeTracker {
     nextChange.get().countDown();
   }
 
-  PartitionChanges changes(LeaderReplica led, ChangesRequest asked) throws InterruptedException {
+  PartitionChanges changes(LeaderReplica led, PartitionChangesRequest asked)
+      throws InterruptedException {
     CountDownLatch next =
         nextChange.updateAndGet(latch -> latch.getCount() == 0 ? new CountDownLatch(1) : latch);
     PartitionChanges now = since(led, asked.known());

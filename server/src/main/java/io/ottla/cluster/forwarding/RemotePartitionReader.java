@@ -1,11 +1,7 @@
 package io.ottla.cluster.forwarding;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.ottla.cluster.api.LeaderQuery;
-import io.ottla.cluster.api.LeaderQuery.BatchAt;
 import io.ottla.cluster.api.LeaderQuery.DamageAt;
-import io.ottla.cluster.api.LeaderQuery.DigestOf;
 import io.ottla.cluster.api.LeaderQuery.FirstTime;
 import io.ottla.cluster.api.LeaderQuery.LatestTime;
 import io.ottla.cluster.api.LeaderQuery.OffsetAt;
@@ -13,9 +9,8 @@ import io.ottla.cluster.api.LeaderQuery.OffsetNear;
 import io.ottla.cluster.api.LeaderQuery.SegmentsOf;
 import io.ottla.cluster.api.LeaderQuery.SizeFrom;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.forwarding.LeaderRpc.ChangesRequest;
-import io.ottla.cluster.forwarding.LeaderRpc.ReadRequest;
 import io.ottla.cluster.forwarding.PartitionChangeTracker.PartitionChanges;
+import io.ottla.cluster.forwarding.PartitionChangeTracker.PartitionChangesRequest;
 import io.ottla.platform.concurrent.ReadBarrier;
 import io.ottla.state.partition.OffsetLookup;
 import io.ottla.state.partition.PartitionId;
@@ -24,13 +19,10 @@ import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.partition.PartitionReader.Extent;
 import io.ottla.state.partition.PartitionReader.Range;
 import io.ottla.state.partition.PartitionSummary;
-import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
-import io.ottla.storage.segment.BatchPosition;
 import io.ottla.storage.segment.LeaderEpochCache;
 import io.ottla.storage.segment.ReadTarget;
-import io.ottla.storage.segment.SegmentDigest;
 import io.ottla.storage.segment.SegmentSummary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -144,10 +136,7 @@ final class RemotePartitionReader implements PartitionReader {
 
   private boolean update(boolean waits) {
     try {
-      PartitionChanges changes =
-          LeaderRpcCodec.read(
-              line.ask(LeaderRpc.CHANGES, new ChangesRequest(version, waits)),
-              PartitionChanges.class);
+      PartitionChanges changes = line.sendUnthrottled(new PartitionChangesRequest(version, waits));
       Set<PartitionId> changed = take(changes);
       boolean isWanted = cluster.waiters().waitsForAny(changed::contains);
       changed.forEach(id -> cluster.waiters().wake(id.topicId(), id.partition()));
@@ -177,7 +166,7 @@ final class RemotePartitionReader implements PartitionReader {
   }
 
   <T> T ask(LeaderQuery<T> question) throws IOException {
-    return LeaderRpcCodec.readAnswer(question, line.ask(LeaderRpc.QUESTION, question));
+    return line.ask(question);
   }
 
   private Optional<PartitionSummary> summary(UUID topicId, int partition) {
@@ -212,7 +201,7 @@ final class RemotePartitionReader implements PartitionReader {
     PartitionRead read =
         near != null
             ? near.read(topicId, partition, offset, maxBytes)
-            : fetch(new ReadRequest(known.id(), offset, maxBytes));
+            : line.ask(new PartitionReadRequest(known.id(), offset, maxBytes)).orThrow();
     if (!(read instanceof PartitionRead.Batches(ByteBuffer bytes, _, _))) {
       var _ = proof.await(System.nanoTime()); // retention has overtaken the summary
       return read;
@@ -233,20 +222,6 @@ final class RemotePartitionReader implements PartitionReader {
         target.take(lengthBytes).put(bytes.slice(bytes.position(), lengthBytes)).flip(),
         known.startOffset(),
         Math.max(nextOffset, stableOffset));
-  }
-
-  private PartitionRead fetch(ReadRequest request) throws IOException {
-    ByteBuffer answer = line.ask(LeaderRpc.READ, request);
-    byte kind = answer.get();
-    long startOffset = answer.getLong();
-    long endOffset = answer.getLong();
-    return switch (kind) {
-      case DataGroupService.BATCHES ->
-          new PartitionRead.Batches(answer.slice(), startOffset, endOffset);
-      case DataGroupService.OUT_OF_RANGE -> new PartitionRead.OutOfRange(startOffset, endOffset);
-      case DataGroupService.NO_PARTITION -> new PartitionRead.NoSuchPartition();
-      default -> throw new CorruptBatchException(UTF_8.decode(answer).toString());
-    };
   }
 
   @Override
@@ -340,17 +315,5 @@ final class RemotePartitionReader implements PartitionReader {
   public OptionalLong firstTimestampMs(UUID topicId, int partition, long fromOffset)
       throws IOException {
     return ask(new FirstTime(new PartitionId(topicId, partition), fromOffset));
-  }
-
-  @Override
-  public Optional<ByteBuffer> batchAt(UUID topicId, int partition, BatchPosition place)
-      throws IOException {
-    return ask(new BatchAt(new PartitionId(topicId, partition), place));
-  }
-
-  @Override
-  public Optional<SegmentDigest> digest(UUID topicId, int partition, SegmentSummary upTo)
-      throws IOException {
-    return ask(new DigestOf(new PartitionId(topicId, partition), upTo));
   }
 }

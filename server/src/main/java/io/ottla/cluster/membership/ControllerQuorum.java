@@ -1,5 +1,6 @@
 package io.ottla.cluster.membership;
 
+import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.identity.NodeFiles;
 import io.ottla.cluster.directory.layout.ClusterLayout;
@@ -12,9 +13,9 @@ import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.Loop;
 import io.ottla.platform.concurrent.ReadBarrier;
 import io.ottla.platform.concurrent.WakeupSignal;
+import io.ottla.replication.rpc.RpcRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -69,7 +70,7 @@ final class ControllerQuorum implements AutoCloseable {
   void start() throws IOException {
     prepare(view());
     startVote();
-    calls.answer(NodeRpc.NodeCall.SUBMIT, this::submitForAnother);
+    calls.register(SubmitRequest.class, this::submitForAnother);
     ended = new CountDownLatch(1);
     Loop.on(Thread.ofPlatform().daemon(), "agreed-view", this::turn).start();
   }
@@ -239,8 +240,7 @@ final class ControllerQuorum implements AutoCloseable {
           applied =
               leading.getAsInt() == nodes.id()
                   ? group.submit(command, SUBMIT_LIMIT)
-                  : calls.ask(
-                      leading.getAsInt(), NodeRpc.NodeCall.SUBMIT, command, AppliedCommand.class);
+                  : calls.ask(leading.getAsInt(), new SubmitRequest(command));
         }
       } catch (IOException e) {
         reason = e.getMessage();
@@ -259,13 +259,18 @@ final class ControllerQuorum implements AutoCloseable {
     return applied.result();
   }
 
-  private AppliedCommand submitForAnother(ByteBuffer request) throws IOException {
-    try {
-      return group.submit(NodeJson.read(request, DeploymentCommand.class), SUBMIT_LIMIT);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IOException("this node is stopping", e);
+  /** Forwards a command to the controller. */
+  @JsonTypeName("submit_deployment_command")
+  private record SubmitRequest(DeploymentCommand command) implements RpcRequest<AppliedCommand> {
+    @Override
+    public boolean returnsPersistedState() {
+      return true;
     }
+  }
+
+  private AppliedCommand submitForAnother(SubmitRequest request)
+      throws IOException, InterruptedException {
+    return group.submit(request.command(), SUBMIT_LIMIT);
   }
 
   /** Returns when no file is written any more. */

@@ -7,18 +7,26 @@ import io.ottla.replication.rpc.PeerClient;
 import io.ottla.replication.rpc.PeerConnection;
 import io.ottla.replication.rpc.PeerService;
 import io.ottla.replication.rpc.PeerTls;
+import io.ottla.replication.rpc.RpcCodec;
+import io.ottla.replication.rpc.RpcDispatcher;
+import io.ottla.replication.rpc.RpcDispatcher.RpcHandler;
+import io.ottla.replication.rpc.RpcRequest;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The calls between nodes, each a JSON document and its answer. Thread-safe. */
+/**
+ * Sends and serves the typed requests that address a node rather than a group leader. Thread-safe.
+ */
 final class NodeRpc implements PeerService {
   /** The name of this service. */
   static final String NAME = "node";
+
+  /** The frame kind of all requests and responses of this service. */
+  static final int REQUEST = 2;
 
   /** What the leading node is asked to submit may fill an entry. */
   private static final int LONGEST_BYTES = ReplicationGroup.MAX_PAYLOAD_BYTES;
@@ -30,7 +38,7 @@ final class NodeRpc implements PeerService {
 
   private final NodeStatusPoller watch;
   private final Optional<PeerTls> tls;
-  private final Map<Integer, CallHandler> answerers = new ConcurrentHashMap<>();
+  private final RpcDispatcher dispatcher = new RpcDispatcher();
   private final Map<Integer, PeerClient> readers = new ConcurrentHashMap<>();
 
   /**
@@ -43,45 +51,8 @@ final class NodeRpc implements PeerService {
     this.tls = tls;
   }
 
-  /** The kinds of calls. Their numbers are those of the frames. */
-  enum NodeCall {
-    /**
-     * Asks a node who it is, and names the address of the caller; the answer is a {@link
-     * NodeStatus}.
-     */
-    WHO(2),
-    /** Has the leading node submit a {@link DeploymentCommand}; the answer is its result. */
-    SUBMIT(3),
-    /** Has a node stop or start its broker of a cluster. */
-    CONTROL(4),
-    /** Asks a node what its broker of a cluster holds. */
-    EXTENTS(5),
-    /** Asks a node for a whole batch, to mend a damaged one. */
-    BATCH(6),
-    /** Asks a node for the segments of a partition. */
-    LAYOUT(16),
-    /** Asks a node for the digest of a segment. */
-    DIGEST(17),
-    /** Does the same as {@link #WHO}, and says that the word of the caller has changed. */
-    NEWS(18),
-    /** Asks one of the {@link NodeQueries}. */
-    QUESTION(19);
-
-    private final int kind;
-
-    NodeCall(int kind) {
-      this.kind = kind;
-    }
-
-    Frame frame(byte[] body) {
-      return Frame.of(kind, body);
-    }
-  }
-
-  /** Answers one kind of calls. */
-  @FunctionalInterface
-  interface CallHandler {
-    Record answer(ByteBuffer request) throws IOException;
+  static Frame frame(RpcRequest<?> request) {
+    return Frame.of(REQUEST, RpcCodec.encodeRequest(request));
   }
 
   /**
@@ -89,17 +60,16 @@ final class NodeRpc implements PeerService {
    *
    * @throws IOException if the node does not answer, and at once if it has not been heard lately
    */
-  <T extends Record> T ask(int node, NodeCall call, Record request, Class<T> type)
-      throws IOException {
+  <R> R ask(int node, RpcRequest<R> request) throws IOException {
     requireHeard(node);
     try (PeerConnection connection = watch.open(node, NAME)) {
       long endNanos = System.nanoTime() + CALL_LIMIT.toNanos();
       Frame answer =
           connection.call(
-              call.frame(NodeJson.write(request)),
+              frame(request),
               SILENT_LIMIT,
               () -> System.nanoTime() - endNanos < 0 && watch.member(node).isPresent());
-      return NodeJson.read(answer.body(), type);
+      return RpcCodec.decodeResponse(request, answer.body());
     }
   }
 
@@ -109,21 +79,20 @@ final class NodeRpc implements PeerService {
    *
    * @throws IOException as {@link #ask} does
    */
-  <T extends Record> T read(int node, NodeCall call, Record request, Class<T> type, Duration limit)
-      throws IOException {
+  <R> R read(int node, RpcRequest<R> request, Duration limit) throws IOException {
     requireHeard(node);
     PeerClient client =
         readers.computeIfAbsent(node, _ -> new PeerClient(() -> watch.addressOf(node), tls, NAME));
-    byte[] body = NodeJson.write(request);
+    Frame frame = frame(request);
     Frame answer;
     try {
-      answer = client.call(call.frame(body), limit);
+      answer = client.call(frame, limit);
     } catch (CallRefusedException | SocketTimeoutException e) {
       throw e;
     } catch (IOException e) {
-      answer = client.call(call.frame(body), limit);
+      answer = client.call(frame, limit);
     }
-    return NodeJson.read(answer.body(), type);
+    return RpcCodec.decodeResponse(request, answer.body());
   }
 
   private void requireHeard(int node) throws IOException {
@@ -137,9 +106,9 @@ final class NodeRpc implements PeerService {
     readers.values().forEach(PeerClient::close);
   }
 
-  /** Answers calls of this kind from now on. */
-  void answer(NodeCall call, CallHandler answerer) {
-    answerers.put(call.kind, answerer);
+  /** Sets the handler of a request type. */
+  <R, Q extends RpcRequest<R>> void register(Class<Q> type, RpcHandler<Q, R> handler) {
+    dispatcher.register(type, handler);
   }
 
   @Override
@@ -150,11 +119,10 @@ final class NodeRpc implements PeerService {
   @Override
   public Answers connected() {
     return request -> {
-      CallHandler answerer = answerers.get(request.kind());
-      if (answerer == null) {
-        throw new IOException("this node does not answer such calls now");
+      if (request.kind() != REQUEST) {
+        throw new IOException("unknown frame kind: " + request.kind());
       }
-      return Frame.of(request.kind(), NodeJson.write(answerer.answer(request.body())));
+      return Frame.of(REQUEST, dispatcher.dispatch(request.body()));
     };
   }
 }

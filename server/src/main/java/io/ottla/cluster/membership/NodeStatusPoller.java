@@ -1,7 +1,5 @@
 package io.ottla.cluster.membership;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeIncarnations;
 import io.ottla.cluster.directory.layout.ClusterLayout;
@@ -10,6 +8,7 @@ import io.ottla.platform.concurrent.WakeupSignal;
 import io.ottla.replication.rpc.PeerClient;
 import io.ottla.replication.rpc.PeerConnection;
 import io.ottla.replication.rpc.PeerTls;
+import io.ottla.replication.rpc.RpcCodec;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -62,7 +61,7 @@ final class NodeStatusPoller implements AutoCloseable {
   /** A learned address at which nobody has answered for so long is given up. */
   private static final long FORGET_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-  private final byte[] own;
+  private final String own;
   private final List<String> given;
   private final Optional<PeerTls> tls;
   private final Map<String, WakeupSignal> asked = new ConcurrentHashMap<>();
@@ -98,7 +97,7 @@ final class NodeStatusPoller implements AutoCloseable {
    * @param given the addresses that the configuration names; the first nodes are numbered so
    */
   NodeStatusPoller(String own, List<String> given, Optional<PeerTls> tls) {
-    this.own = own.getBytes(UTF_8);
+    this.own = own;
     this.given = List.copyOf(given);
     this.tls = tls;
   }
@@ -173,10 +172,10 @@ final class NodeStatusPoller implements AutoCloseable {
         try {
           long askedNanos = System.nanoTime();
           long toldNow = told.get();
-          var call = toldNow == toldThere ? NodeRpc.NodeCall.WHO : NodeRpc.NodeCall.NEWS;
-          var answer = client.call(call.frame(own), CALL_LIMIT);
+          var request = new NodeStatusRequest(own, toldNow != toldThere);
+          var answer = client.call(NodeRpc.frame(request), CALL_LIMIT);
           toldThere = toldNow;
-          NodeStatus word = NodeJson.readWord(answer.body());
+          NodeStatus word = RpcCodec.decodeResponse(request, answer.body());
           answeredNanos = System.nanoTime();
           long holdsNanos =
               WORD_HOLDS_NANOS + pauseNanos() - ASK_EVERY_NANOS + 2 * (answeredNanos - askedNanos);

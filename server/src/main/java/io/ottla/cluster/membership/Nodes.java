@@ -1,7 +1,5 @@
 package io.ottla.cluster.membership;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.identity.NodeFile;
@@ -19,7 +17,6 @@ import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -128,8 +125,7 @@ public final class Nodes implements AutoCloseable {
                 new InetSocketAddress(own.getHostString(), own.getPort()), config.tls()));
     try {
       nodes.markStart();
-      nodes.calls.answer(NodeRpc.NodeCall.WHO, nodes::word);
-      nodes.calls.answer(NodeRpc.NodeCall.NEWS, nodes::wordAfterNews);
+      nodes.calls.register(NodeStatusRequest.class, nodes::word);
       nodes.server.serve(NodeRpc.NAME, nodes.calls);
       nodes.growth = growth;
       nodes.watch.start();
@@ -191,8 +187,11 @@ public final class Nodes implements AutoCloseable {
   }
 
   /** Says who this node is, and learns where the one that asks listens. */
-  private NodeStatus word(ByteBuffer caller) throws IOException {
-    watch.learn(UTF_8.decode(caller).toString());
+  private NodeStatus word(NodeStatusRequest request) throws IOException {
+    if (request.callerChanged()) {
+      watch.askNow(request.callerAddress());
+    }
+    watch.learn(request.callerAddress());
     NodeFile now = file;
     return new NodeStatus(
         now.uuid(),
@@ -207,11 +206,6 @@ public final class Nodes implements AutoCloseable {
         growth.map(SingleNodeMigration::word).orElse(MigrationStatus.NONE),
         config.clock().millis(),
         ownBrokers.get());
-  }
-
-  private NodeStatus wordAfterNews(ByteBuffer caller) throws IOException {
-    watch.askNow(UTF_8.decode(caller.duplicate()).toString());
-    return word(caller);
   }
 
   private void startAgreement() throws IOException {

@@ -1,7 +1,5 @@
 package io.ottla.cluster.membership;
 
-import com.fasterxml.jackson.annotation.JacksonInject;
-import com.fasterxml.jackson.annotation.OptBoolean;
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import java.io.IOException;
 import java.util.Collection;
@@ -22,8 +20,8 @@ record QuorumStatus(
     OptionalLong wholeVote,
     long leadingTerm,
     Set<Integer> removed,
-    @JacksonInject(value = "zero", useInput = OptBoolean.TRUE) int formatLevel,
-    @JacksonInject(value = "first", useInput = OptBoolean.TRUE) int reads) {
+    int formatLevel,
+    int reads) {
   static final QuorumStatus NONE =
       new QuorumStatus(
           -1, OptionalLong.empty(), 0, Set.of(), FeatureLevel.FIRST, FeatureLevel.NEWEST);

@@ -1,6 +1,8 @@
 package io.ottla.cluster.membership;
 
+import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.membership.PartitionExtents.ReplicaExtent;
+import io.ottla.replication.rpc.RpcRequest;
 import io.ottla.state.partition.SegmentSource;
 import io.ottla.state.partition.SegmentSource.Layout;
 import io.ottla.storage.segment.BatchPosition;
@@ -33,25 +35,32 @@ public final class RemoteBrokers {
     this.calls = calls;
   }
 
-  private record ControlRequest(UUID clusterId, int broker, BrokerControl.BrokerAction action) {}
+  /** The response is an error message, which is empty on success. */
+  @JsonTypeName("control_broker")
+  private record ControlRequest(UUID clusterId, int broker, BrokerControl.BrokerAction action)
+      implements RpcRequest<String> {}
 
-  private record ControlReply(String refusal) {}
-
-  private record ExtentsRequest(UUID clusterId, Optional<UUID> topicId) {}
-
-  private record ExtentsReply(List<ReplicaExtent> held) {}
+  @JsonTypeName("replica_extents")
+  private record ExtentsRequest(UUID clusterId, Optional<UUID> topicId)
+      implements RpcRequest<List<ReplicaExtent>> {}
 
   private record RemotePartition(UUID clusterId, int group, UUID topicId, int number) {}
 
-  private record BatchRequest(RemotePartition partition, BatchPosition place) {}
+  @JsonTypeName("segment_batch")
+  private record BatchRequest(RemotePartition partition, BatchPosition position)
+      implements RpcRequest<Optional<ByteBuffer>> {
+    @Override
+    public boolean returnsBatches() {
+      return true;
+    }
+  }
 
-  private record BatchReply(Optional<ByteBuffer> batch) {}
+  @JsonTypeName("segment_layout")
+  private record LayoutRequest(RemotePartition partition) implements RpcRequest<Optional<Layout>> {}
 
-  private record LayoutReply(Optional<Layout> layout) {}
-
-  private record DigestRequest(RemotePartition partition, SegmentSummary upTo) {}
-
-  private record DigestReply(Optional<SegmentDigest> digest) {}
+  @JsonTypeName("segment_digest")
+  private record DigestRequest(RemotePartition partition, SegmentSummary upTo)
+      implements RpcRequest<Optional<SegmentDigest>> {}
 
   /** Finds the replicas of the brokers here. Thread-safe. */
   @FunctionalInterface
@@ -62,44 +71,30 @@ public final class RemoteBrokers {
 
   /** Lets other nodes control the brokers here, see what they hold, and read their segments. */
   public void serve(BrokerControl control, PartitionExtents extents, OwnReplicas replicas) {
-    serveSegments(replicas);
-    calls.answer(
-        NodeRpc.NodeCall.CONTROL,
+    calls.register(
+        ControlRequest.class,
+        request -> control.control(request.clusterId(), request.broker(), request.action()));
+    calls.register(
+        ExtentsRequest.class, request -> extents.held(request.clusterId(), request.topicId()));
+    calls.register(
+        BatchRequest.class,
         request -> {
-          ControlRequest wanted = NodeJson.read(request, ControlRequest.class);
-          return new ControlReply(
-              control.control(wanted.clusterId(), wanted.broker(), wanted.action()));
+          RemotePartition partition = request.partition();
+          return own(replicas, partition)
+              .batchAt(partition.topicId(), partition.number(), request.position());
         });
-    calls.answer(
-        NodeRpc.NodeCall.EXTENTS,
+    calls.register(
+        LayoutRequest.class,
         request -> {
-          ExtentsRequest wanted = NodeJson.read(request, ExtentsRequest.class);
-          return new ExtentsReply(extents.held(wanted.clusterId(), wanted.topicId()));
+          RemotePartition partition = request.partition();
+          return own(replicas, partition).layout(partition.topicId(), partition.number());
         });
-  }
-
-  private void serveSegments(OwnReplicas replicas) {
-    calls.answer(
-        NodeRpc.NodeCall.BATCH,
+    calls.register(
+        DigestRequest.class,
         request -> {
-          BatchRequest wanted = NodeJson.read(request, BatchRequest.class);
-          RemotePartition of = wanted.partition();
-          return new BatchReply(
-              own(replicas, of).batchAt(of.topicId(), of.number(), wanted.place()));
-        });
-    calls.answer(
-        NodeRpc.NodeCall.LAYOUT,
-        request -> {
-          RemotePartition of = NodeJson.read(request, RemotePartition.class);
-          return new LayoutReply(own(replicas, of).layout(of.topicId(), of.number()));
-        });
-    calls.answer(
-        NodeRpc.NodeCall.DIGEST,
-        request -> {
-          DigestRequest wanted = NodeJson.read(request, DigestRequest.class);
-          RemotePartition of = wanted.partition();
-          return new DigestReply(
-              own(replicas, of).digest(of.topicId(), of.number(), wanted.upTo()));
+          RemotePartition partition = request.partition();
+          return own(replicas, partition)
+              .digest(partition.topicId(), partition.number(), request.upTo());
         });
   }
 
@@ -117,13 +112,8 @@ public final class RemoteBrokers {
    */
   public String control(int node, UUID clusterId, int broker, BrokerControl.BrokerAction action) {
     try {
-      return calls
-          .ask(
-              node,
-              NodeRpc.NodeCall.CONTROL,
-              new ControlRequest(clusterId, broker, action),
-              ControlReply.class)
-          .refusal();
+      return calls.ask(node, new ControlRequest(clusterId, broker, action));
+
     } catch (IOException e) {
       return "node " + node + " does not answer: " + e.getMessage();
     }
@@ -137,17 +127,13 @@ public final class RemoteBrokers {
           throws IOException {
         var request =
             new BatchRequest(new RemotePartition(clusterId, group, topicId, partition), place);
-        return calls
-            .read(node, NodeRpc.NodeCall.BATCH, request, BatchReply.class, READ_LIMIT)
-            .batch();
+        return calls.read(node, request, READ_LIMIT);
       }
 
       @Override
       public Optional<Layout> layout(UUID topicId, int partition) throws IOException {
-        var request = new RemotePartition(clusterId, group, topicId, partition);
-        return calls
-            .read(node, NodeRpc.NodeCall.LAYOUT, request, LayoutReply.class, READ_LIMIT)
-            .layout();
+        var request = new LayoutRequest(new RemotePartition(clusterId, group, topicId, partition));
+        return calls.read(node, request, READ_LIMIT);
       }
 
       @Override
@@ -155,9 +141,7 @@ public final class RemoteBrokers {
           throws IOException {
         var request =
             new DigestRequest(new RemotePartition(clusterId, group, topicId, partition), upTo);
-        return calls
-            .read(node, NodeRpc.NodeCall.DIGEST, request, DigestReply.class, DIGEST_LIMIT)
-            .digest();
+        return calls.read(node, request, DIGEST_LIMIT);
       }
     };
   }
@@ -165,13 +149,8 @@ public final class RemoteBrokers {
   /** Returns what the broker of another node holds; nothing if the node does not answer. */
   public List<ReplicaExtent> extents(int node, UUID clusterId, Optional<UUID> topicId) {
     try {
-      return calls
-          .ask(
-              node,
-              NodeRpc.NodeCall.EXTENTS,
-              new ExtentsRequest(clusterId, topicId),
-              ExtentsReply.class)
-          .held();
+      return calls.ask(node, new ExtentsRequest(clusterId, topicId));
+
     } catch (IOException e) {
       LOG.debug("a node does not say what it holds: node={}", node, e);
       return List.of();

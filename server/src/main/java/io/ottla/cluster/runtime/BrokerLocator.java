@@ -293,7 +293,7 @@ public final class BrokerLocator implements KafkaEndpoints {
    */
   public Optional<SegmentSource> replicaOf(Broker broker, int group) {
     return isHere(broker)
-        ? broker.store(group).map(DataGroupStateMachine::reader)
+        ? broker.store(group).map(DataGroupStateMachine::segmentSource)
         : Optional.of(nodes.orElseThrow().brokers().replica(nodeOf(broker.id()), clusterId, group));
   }
 
@@ -301,7 +301,7 @@ public final class BrokerLocator implements KafkaEndpoints {
   List<SegmentSource> besides(int group, DataGroupStateMachine asking) {
     return cluster.dataGroup(group).replicas().stream()
         .flatMap(broker -> replicaOf(broker, group).stream())
-        .filter(replica -> !replica.equals(asking.reader()))
+        .filter(replica -> !replica.equals(asking.segmentSource()))
         .toList();
   }
 

@@ -1,5 +1,6 @@
 package io.ottla.cluster.runtime;
 
+import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries.NodeOrder;
 import io.ottla.cluster.api.PeerQueries.Obeyed;
 import io.ottla.cluster.listener.KafkaPorts;
@@ -72,12 +73,15 @@ final class ClusterReconciler implements AutoCloseable {
   private final Map<UUID, String> complaints = new HashMap<>();
 
   /** Has a node join and remove clusters at once. */
+  @JsonTypeName("reconcile_clusters")
   record FollowClusters() implements NodeOrder {}
 
   /** Has a node bring its view of a cluster up to date. */
+  @JsonTypeName("refresh_metadata")
   record ProveView(UUID cluster) implements NodeOrder {}
 
   /** Has a node keep the records of these partitions for a minute, for a backup. */
+  @JsonTypeName("hold_partitions")
   record HoldPartitions(UUID cluster, Set<PartitionId> partitions) implements NodeOrder {}
 
   ClusterReconciler(Nodes nodes, ClusterProvisioner formation, Deployment deployment) {
@@ -292,7 +296,7 @@ final class ClusterReconciler implements AutoCloseable {
         .flatMap(
             places ->
                 places.here().stream().flatMap(broker -> broker.store(group).stream()).findAny())
-        .map(DataGroupStateMachine::reader);
+        .map(DataGroupStateMachine::segmentSource);
   }
 
   private Optional<Cluster> withId(UUID id) {

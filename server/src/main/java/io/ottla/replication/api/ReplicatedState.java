@@ -26,8 +26,8 @@ public interface ReplicatedState extends AutoCloseable {
   /**
    * Applies the next entry.
    *
-   * @return the result for the submitter, which must be immutable. It is never stored, and never
-   *     leaves this process
+   * @return the result for the submitter, which must be immutable. It is not persisted, but it is
+   *     sent to the node that forwarded the proposal, so it is part of the inter-node protocol
    * @throws LostReplicaException if damaged files keep this replica from doing what the other
    *     replicas do. It must be rebuilt, and nothing more is applied to it
    * @throws IOException if this replica's disk failed. Its broker then fails, and the others go on.

@@ -14,8 +14,8 @@ import java.nio.ByteBuffer;
  * magic "OTPR" i32 | oldest protocol u16 | newest protocol u16 | the service's name in UTF-8
  * }</pre>
  *
- * The answer is the protocol that both ends speak from now on, as u16. A node speaks its own
- * protocol and the one before, so that nodes can be upgraded one after the other.
+ * The answer is the protocol that both ends speak from now on, as u16. A rolling upgrade requires
+ * that the version ranges of the two builds overlap.
  *
  * @param oldest the oldest protocol that the caller speaks
  * @param newest the newest protocol that the caller speaks
@@ -26,8 +26,8 @@ record Hello(int oldest, int newest, String service) {
   /** The longest body. Nothing longer is read from somebody who has not said hello. */
   static final int LIMIT_BYTES = 512;
 
-  static final int OLDEST = 2;
-  static final int NEWEST = 2;
+  static final int OLDEST = 3;
+  static final int NEWEST = 3;
 
   private static final int MAGIC = 0x4f545052;
   private static final int FIXED_BYTES = 8;

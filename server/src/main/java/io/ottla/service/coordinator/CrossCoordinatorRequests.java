@@ -1,5 +1,6 @@
 package io.ottla.service.coordinator;
 
+import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.PeerQueries.NodeQuestion;
@@ -36,23 +37,15 @@ public final class CrossCoordinatorRequests {
   /** A commit from a backup, with the offsets that its partition will have. */
   public record RestoredCommit(TopicPartition partition, Target target, LogBounds.Bounds bounds) {}
 
+  @JsonTypeName("restore_group")
   private record RestoreGroup(String cluster, String group, List<RestoredCommit> commits)
-      implements NodeQuestion<RestoredGroup> {
-    @Override
-    public Class<RestoredGroup> answerType() {
-      return RestoredGroup.class;
-    }
-  }
+      implements NodeQuestion<RestoredGroup> {}
 
   private record RestoredGroup(Optional<ErrorCode> code, String detail) {}
 
+  @JsonTypeName("members_last_seen")
   private record AskLastSeen(String cluster, int dataGroup, List<MemberName> members)
-      implements NodeQuestion<LastSeenTimes> {
-    @Override
-    public Class<LastSeenTimes> answerType() {
-      return LastSeenTimes.class;
-    }
-  }
+      implements NodeQuestion<LastSeenTimes> {}
 
   private record LastSeenTimes(List<MemberName> members, List<Long> timesMs) {}
 

@@ -1,5 +1,6 @@
 package io.ottla.service.monitoring;
 
+import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries.NodeQuestion;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
@@ -78,12 +79,8 @@ public final class ActivityRecorder implements AutoCloseable {
     }
   }
 
-  private record CountTraffic() implements NodeQuestion<Counted> {
-    @Override
-    public Class<Counted> answerType() {
-      return Counted.class;
-    }
-  }
+  @JsonTypeName("traffic_counters")
+  private record CountTraffic() implements NodeQuestion<Counted> {}
 
   /**
    * Creates a recorder; the caller starts it.

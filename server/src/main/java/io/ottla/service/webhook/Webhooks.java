@@ -2,6 +2,7 @@ package io.ottla.service.webhook;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries.NodeQuestion;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
@@ -52,12 +53,8 @@ public final class Webhooks implements AutoCloseable {
             "webhooks", Duration.ofSeconds(1), directory.activity(), this::startSenders);
   }
 
-  private record AskSender(UUID webhook) implements NodeQuestion<SenderState> {
-    @Override
-    public Class<SenderState> answerType() {
-      return SenderState.class;
-    }
-  }
+  @JsonTypeName("webhook_sender_state")
+  private record AskSender(UUID webhook) implements NodeQuestion<SenderState> {}
 
   private record SenderState(boolean isDown, List<TargetAnswer> answers) {}
 

@@ -1,5 +1,7 @@
 package io.ottla.state.partition;
 
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.SequenceProgress;
 import io.ottla.state.queue.QueueState.WorkResult;
@@ -16,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The store gives the outcome of each command that it applies, and all replicas give the same
  * one. The accumulator gives the outcome of all that did not get so far.
  */
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 public sealed interface CommandResult {
   CommandResult DONE = new Done();
   CommandResult NO_SUCH_PARTITION =
@@ -42,12 +45,14 @@ public sealed interface CommandResult {
   }
 
   /** A control command was carried out, now or earlier. */
+  @JsonTypeName("done")
   record Done() implements CommandResult {}
 
   /**
    * The verdict on a change of transactions. A step of a transactional id also tells what the id is
    * afterwards.
    */
+  @JsonTypeName("transaction_result")
   record Ruled(TransactionResult verdict, Optional<TransactionalId> id) implements CommandResult {
     public Ruled(TransactionResult verdict) {
       this(verdict, Optional.empty());
@@ -55,6 +60,7 @@ public sealed interface CommandResult {
   }
 
   /** A queue has applied acks, and has given events. */
+  @JsonTypeName("queue_result")
   record Worked(WorkResult result) implements CommandResult {}
 
   /**
@@ -63,6 +69,7 @@ public sealed interface CommandResult {
    * @param baseOffset the offset of its first record; the others follow without gaps
    * @param appendTimeMs the time that all its records got, or {@link RecordBatch#OWN_TIMES}
    */
+  @JsonTypeName("appended")
   record Appended(long baseOffset, long appendTimeMs) implements CommandResult {
     /** Creates the result for records that keep their times. */
     public Appended(long baseOffset) {
@@ -82,6 +89,7 @@ public sealed interface CommandResult {
    * @param known the earlier events with these ids, by the index of the event in the share
    * @param windowMs the age up to which the partition has all its ids
    */
+  @JsonTypeName("deduplicated")
   record ByIds(@Nullable Appended appended, Map<Integer, IdWindow.Remembered> known, long windowMs)
       implements CommandResult {}
 
@@ -89,6 +97,7 @@ public sealed interface CommandResult {
    * The share was not appended now, as the partition already has events of its sequence. These may
    * be all events of the share, some of them, or different ones.
    */
+  @JsonTypeName("sequence_progress")
   record Known(SequenceProgress progress) implements CommandResult {}
 
   /**
@@ -96,15 +105,18 @@ public sealed interface CommandResult {
    *
    * @param baseOffset the offset of its first record
    */
+  @JsonTypeName("duplicate")
   record Repeated(long baseOffset) implements CommandResult {}
 
   /**
    * The share was not and will not be appended by this attempt. Only the reason may tell whether an
    * earlier attempt appended it.
    */
+  @JsonTypeName("not_appended")
   record NotAppended(Reason reason, String detail) implements CommandResult {}
 
   /** The share may have been appended, or may still be. */
+  @JsonTypeName("unknown")
   record Unknown(String detail) implements CommandResult {}
 
   /** The reasons for which nothing was appended. */

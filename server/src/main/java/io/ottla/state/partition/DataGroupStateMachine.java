@@ -102,7 +102,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   private final PartitionListener listener;
   private final ProducerMemory.StoreMemory memory;
   private final OtherReplicas others;
-  private final PartitionReader reader = new LocalPartitionReader(this, true);
+  private final LocalPartitionReader reader = new LocalPartitionReader(this, true);
   private final PartitionReader uncommittedReader = new LocalPartitionReader(this, false);
   private final GroupTable groups = new GroupTable();
   private final Map<PartitionId, PartitionReplica> partitions = new ConcurrentHashMap<>();
@@ -191,6 +191,11 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   @Override
   public PartitionReader uncommittedReader() {
     return uncommittedReader;
+  }
+
+  /** Returns the segments of this replica, for comparison and repair. */
+  public SegmentSource segmentSource() {
+    return reader;
   }
 
   @Override

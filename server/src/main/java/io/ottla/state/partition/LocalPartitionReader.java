@@ -18,7 +18,7 @@ import java.util.OptionalLong;
 import java.util.UUID;
 
 /** Reads the partitions of a store in this process. Thread-safe. */
-final class LocalPartitionReader implements PartitionReader {
+final class LocalPartitionReader implements PartitionReader, SegmentSource {
   private final DataGroupStateMachine store;
   private final boolean isCommitted;
 
@@ -205,5 +205,14 @@ final class LocalPartitionReader implements PartitionReader {
             .partition(topicId, partition)
             .map(replica -> new Range(replica.startOffset(), replica.stableOffset()))
         : range(topicId, partition);
+  }
+
+  @Override
+  public Optional<Layout> layout(UUID topicId, int partition) {
+    Optional<Extent> extent = extent(topicId, partition);
+    List<SegmentSummary> segments = segments(topicId, partition);
+    return extent
+        .filter(_ -> !segments.isEmpty())
+        .map(e -> new Layout(e.directory().toString(), e.startOffset(), e.endOffset(), segments));
   }
 }

@@ -16,7 +16,7 @@ import java.util.UUID;
  * {@link IOException} means that this replica cannot answer now, since its broker stops or its disk
  * fails. It never means that a record is missing.
  */
-public interface PartitionReader extends SegmentSource {
+public interface PartitionReader {
   /**
    * Reads record batches from {@code offset} on.
    *
@@ -79,15 +79,6 @@ public interface PartitionReader extends SegmentSource {
    * not here.
    */
   List<SegmentSummary> segments(UUID topicId, int partition);
-
-  @Override
-  default Optional<Layout> layout(UUID topicId, int partition) {
-    Optional<Extent> extent = extent(topicId, partition);
-    List<SegmentSummary> segments = segments(topicId, partition);
-    return extent
-        .filter(_ -> !segments.isEmpty())
-        .map(e -> new Layout(e.directory().toString(), e.startOffset(), e.endOffset(), segments));
-  }
 
   /**
    * Returns the narrowest known damage that holds an offset; empty if there is none. A read that

@@ -1,7 +1,6 @@
 package io.ottla.state.partition;
 
 import io.ottla.storage.segment.LeaderEpochCache;
-import org.jspecify.annotations.Nullable;
 
 /** What readers on other nodes keep of a partition, so that they need not ask for it. Immutable. */
 public record PartitionSummary(
@@ -12,9 +11,9 @@ public record PartitionSummary(
     long sizeBytes,
     String directory,
     LeaderEpochCache epochs,
-    @Nullable Long stableOffset) {
-  /** Returns the stable end. A build from before transactions does not tell one. */
+    long stableOffset) {
+  /** Returns the last stable offset, capped at the end offset of this summary. */
   public long stableEnd() {
-    return stableOffset == null ? endOffset : Math.min(stableOffset, endOffset);
+    return Math.min(stableOffset, endOffset);
   }
 }

@@ -9,6 +9,7 @@ import io.ottla.replication.rpc.PeerConnection;
 import io.ottla.replication.rpc.PeerServer;
 import io.ottla.replication.rpc.PeerService;
 import io.ottla.replication.rpc.PeerService.Answers;
+import io.ottla.replication.rpc.RpcCodec;
 import io.ottla.state.partition.CommandResult;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -79,7 +80,7 @@ class LeaderClientTest {
     public Answers connected() {
       return request -> {
         arrived.add(request.body().getInt(Long.BYTES));
-        return Frame.of(request.kind(), LeaderRpcCodec.write(LeaderRpc.RoundAnswer.of(APPLIED)));
+        return Frame.of(request.kind(), RpcCodec.encodeResponse(LeaderRpc.RoundAnswer.of(APPLIED)));
       };
     }
   }

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeIncarnations;
+import io.ottla.replication.rpc.RpcCodec;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -63,9 +63,9 @@ class NodeStatusTest {
   @Test
   void whatANewerBuildSaysInAdditionIsSkipped() throws IOException {
     NodeStatus word = word(DEPLOYMENT, List.of(OWN, OTHER), List.of());
-    String newer = new String(NodeJson.write(word), UTF_8).replaceFirst("[{]", "{\"more\":[1],");
+    String newer = responseJson(word).replaceFirst("[{]", "{\"more\":[1],");
 
-    assertThat(NodeJson.readWord(ByteBuffer.wrap(newer.getBytes(UTF_8)))).isEqualTo(word);
+    assertThat(decode(newer)).isEqualTo(word);
   }
 
   @Test
@@ -76,15 +76,27 @@ class NodeStatusTest {
   }
 
   @Test
-  void aBuildThatNamesNoLevelReadsTheFirstAndAHigherLevelIsRefused() throws IOException {
-    String own =
-        new String(NodeJson.write(word(DEPLOYMENT, List.of(OWN, OTHER), List.of())), UTF_8);
-    NodeStatus older =
-        NodeJson.readWord(UTF_8.encode(own.replaceFirst(",\"format_level\":0,\"reads\":\\d+", "")));
-    assertThat(older.view().reads()).isEqualTo(FeatureLevel.FIRST);
-    NodeStatus newer = NodeJson.readWord(UTF_8.encode(own.replace("level\":0", "level\":99")));
+  void missingOrUnsupportedFeatureLevelIsRejected() throws IOException {
+    String own = responseJson(word(DEPLOYMENT, List.of(OWN, OTHER), List.of()));
+    assertThatThrownBy(() -> decode(own.replace("level\":0", "other\":0")))
+        .isInstanceOf(IOException.class);
+    NodeStatus older = decode(own);
+    NodeStatus newer = decode(own.replace("level\":0", "level\":99"));
     assertThatThrownBy(() -> QuorumStatus.requireReadable(List.of(older, newer)))
         .hasMessageContaining("format level 99")
         .hasMessageContaining("upgrade this node");
+  }
+
+  private static String responseJson(NodeStatus status) throws IOException {
+    return UTF_8
+        .decode(ByteBuffer.wrap(RpcCodec.encodeResponse(status)).position(1 + Integer.BYTES))
+        .toString();
+  }
+
+  private static NodeStatus decode(String json) throws IOException {
+    byte[] bytes = json.getBytes(UTF_8);
+    ByteBuffer response = ByteBuffer.allocate(1 + Integer.BYTES + bytes.length);
+    response.put((byte) 0).putInt(bytes.length).put(bytes).flip();
+    return RpcCodec.decodeResponse(new NodeStatusRequest("", false), response);
   }
 }

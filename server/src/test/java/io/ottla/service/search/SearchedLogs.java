@@ -6,15 +6,12 @@ import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.log.LogConfig;
 import io.ottla.storage.log.PartitionLog;
-import io.ottla.storage.segment.BatchPosition;
 import io.ottla.storage.segment.LeaderEpochCache;
 import io.ottla.storage.segment.OpenFiles;
 import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.ReadTarget;
-import io.ottla.storage.segment.SegmentDigest;
 import io.ottla.storage.segment.SegmentSummary;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -118,16 +115,6 @@ final class SearchedLogs implements PartitionReader, AutoCloseable {
   public Optional<Range> range(UUID topicId, int partition) {
     PartitionLog log = logs.get(partition);
     return Optional.of(new Range(log.startOffset(), log.endOffset()));
-  }
-
-  @Override
-  public Optional<ByteBuffer> batchAt(UUID topicId, int partition, BatchPosition place) {
-    throw new UnsupportedOperationException();
-  }
-
-  @Override
-  public Optional<SegmentDigest> digest(UUID topicId, int partition, SegmentSummary upTo) {
-    throw new UnsupportedOperationException();
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.ottla.state.group.model;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonValue;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -197,5 +199,20 @@ public final class GroupTable implements GroupView {
       out.writeInt(bytes.length);
       out.write(bytes);
     }
+  }
+
+  /** Encodes the table for another node, in its checkpoint format. */
+  @JsonValue
+  ByteBuffer toMessage() {
+    return ByteBuffer.wrap(capture().toBytes());
+  }
+
+  @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+  static GroupTable fromMessage(ByteBuffer message) throws IOException {
+    byte[] bytes = new byte[message.remaining()];
+    message.get(bytes);
+    GroupTable table = new GroupTable();
+    table.load(bytes);
+    return table;
   }
 }

@@ -1,0 +1,179 @@
+package io.ottla.replication.rpc;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonTypeName;
+import io.ottla.platform.json.JsonMappers;
+import io.ottla.platform.json.JsonWithBuffers;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.GZIPOutputStream;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.ObjectReader;
+import tools.jackson.databind.ObjectWriter;
+import tools.jackson.databind.PropertyNamingStrategies;
+import tools.jackson.databind.cfg.MapperConfig;
+import tools.jackson.databind.introspect.Annotated;
+import tools.jackson.databind.introspect.JacksonAnnotationIntrospector;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * Encodes typed inter-node requests and their responses. Thread-safe.
+ *
+ * <pre>{@code
+ * request:  type id length u8 | type id, UTF-8 | value
+ * response: compression u8 (0 none, 1 gzip)    | value
+ * }</pre>
+ *
+ * A value is {@link JsonWithBuffers}; decoded buffers are slices of the input. Fields without an
+ * explicit name use their Java name in snake case.
+ *
+ * <p>A missing field is an error unless it declares a default with {@code @JacksonInject}. An
+ * unknown field is an error in a request. In a response it is skipped, unless the request {@link
+ * RpcRequest#returnsPersistedState}.
+ */
+public final class RpcCodec {
+  /** Larger responses are compressed, so that all groups or all metadata fit into one frame. */
+  private static final int MAX_UNCOMPRESSED_BYTES = 1 << 20;
+
+  private static final byte UNCOMPRESSED = 0;
+  private static final byte GZIP = 1;
+
+  private static final JsonMapper JSON =
+      JsonMappers.forRecords()
+          .annotationIntrospector(new IncludeAllFields())
+          .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
+          .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
+          .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+          .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+          .addModule(JsonWithBuffers.module())
+          .build();
+
+  private RpcCodec() {}
+
+  /** Disk formats omit some empty fields. Messages include them, since every field is required. */
+  private static final class IncludeAllFields extends JacksonAnnotationIntrospector {
+    private static final long serialVersionUID = 1L;
+
+    @Override
+    public JsonInclude.Value findPropertyInclusion(MapperConfig<?> config, Annotated member) {
+      return JsonInclude.Value.empty();
+    }
+  }
+
+  static String typeId(Class<?> requestType) {
+    JsonTypeName name = requestType.getAnnotation(JsonTypeName.class);
+    if (name == null) {
+      throw new IllegalArgumentException("request needs @JsonTypeName: " + requestType.getName());
+    }
+    return name.value();
+  }
+
+  /** Encodes a request for {@link RpcDispatcher#dispatch} on another node. */
+  public static byte[] encodeRequest(RpcRequest<?> request) {
+    byte[] id = typeId(request.getClass()).getBytes(StandardCharsets.UTF_8);
+    byte[] header = ByteBuffer.allocate(1 + id.length).put((byte) id.length).put(id).array();
+    return JsonWithBuffers.write(JSON.writer(), header, request);
+  }
+
+  /** Consumes the type id at the start of a request. */
+  static String decodeTypeId(ByteBuffer input) throws IOException {
+    int length = readUnsignedByte(input);
+    if (length > input.remaining()) {
+      throw new IOException("the request's type id is truncated");
+    }
+    byte[] id = new byte[length];
+    input.get(id);
+    return new String(id, StandardCharsets.UTF_8);
+  }
+
+  /** Decodes the rest of a request, after {@link #decodeTypeId}. */
+  static RpcRequest<?> decodeRequest(Class<?> type, ByteBuffer input) throws IOException {
+    return (RpcRequest<?>) decodeValue(strict(JSON.readerFor(type)), input);
+  }
+
+  static byte[] encodeResponse(RpcRequest<?> request, Object response) throws IOException {
+    ObjectWriter writer = JSON.writerFor(request.responseType(JSON.getTypeFactory()));
+    byte[] encoded = JsonWithBuffers.write(writer, new byte[] {UNCOMPRESSED}, response);
+    return request.returnsBatches() ? encoded : compressIfLarge(encoded);
+  }
+
+  /** Encodes the response to a call whose request is binary. */
+  public static byte[] encodeResponse(Record response) throws IOException {
+    return compressIfLarge(
+        JsonWithBuffers.write(JSON.writer(), new byte[] {UNCOMPRESSED}, response));
+  }
+
+  /**
+   * Decodes the response to a typed request.
+   *
+   * @throws IOException if the input is not such a response
+   */
+  @SuppressWarnings("unchecked") // responseType() is R
+  public static <R> R decodeResponse(RpcRequest<R> request, ByteBuffer input) throws IOException {
+    ObjectReader reader = JSON.readerFor(request.responseType(JSON.getTypeFactory()));
+    return (R)
+        decodeValue(request.returnsPersistedState() ? strict(reader) : reader, decompress(input));
+  }
+
+  /**
+   * Decodes the response to a call whose request is binary.
+   *
+   * @throws IOException if the input is not such a response
+   */
+  public static <R> R decodeResponse(Class<R> type, ByteBuffer input) throws IOException {
+    return type.cast(decodeValue(JSON.readerFor(type), decompress(input)));
+  }
+
+  private static ObjectReader strict(ObjectReader reader) {
+    return reader.with(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+  }
+
+  private static Object decodeValue(ObjectReader reader, ByteBuffer input) throws IOException {
+    Object value = JsonWithBuffers.read(reader, input, /* copies= */ false);
+    // If a skipped field was a buffer, later buffers were sliced at the wrong position.
+    if (input.hasRemaining()) {
+      throw new IOException("the message has " + input.remaining() + " trailing bytes");
+    }
+    return value;
+  }
+
+  private static byte[] compressIfLarge(byte[] response) throws IOException {
+    if (response.length <= MAX_UNCOMPRESSED_BYTES) {
+      return response;
+    }
+    var compressed = new ByteArrayOutputStream();
+    compressed.write(GZIP);
+    try (OutputStream out = new GZIPOutputStream(compressed)) {
+      out.write(response, 1, response.length - 1);
+    }
+    return compressed.toByteArray();
+  }
+
+  private static ByteBuffer decompress(ByteBuffer response) throws IOException {
+    int compression = readUnsignedByte(response);
+    if (compression == UNCOMPRESSED) {
+      return response;
+    }
+    if (compression != GZIP) {
+      throw new IOException("unknown response compression: " + compression);
+    }
+    byte[] compressed = new byte[response.remaining()];
+    response.get(compressed);
+    try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(compressed))) {
+      return ByteBuffer.wrap(in.readAllBytes());
+    }
+  }
+
+  private static int readUnsignedByte(ByteBuffer input) throws IOException {
+    if (!input.hasRemaining()) {
+      throw new IOException("the message is empty");
+    }
+    return Byte.toUnsignedInt(input.get());
+  }
+}

@@ -1,0 +1,67 @@
+package io.ottla.replication.rpc;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** Routes the typed requests of one service to their handlers, by type id. Thread-safe. */
+public final class RpcDispatcher {
+  private final Map<String, RpcRoute> routes = new ConcurrentHashMap<>();
+
+  /** Handles requests of one type. Called concurrently, and may block. */
+  @FunctionalInterface
+  public interface RpcHandler<Q, R> {
+    /**
+     * Returns the response.
+     *
+     * @throws IOException to reject the request; the caller receives the message
+     */
+    R handle(Q request) throws IOException, InterruptedException;
+  }
+
+  private record RpcRoute(Class<?> type, RpcHandler<Object, Object> handler) {}
+
+  /** Sets the handler of a request type, replacing any earlier one. */
+  public <R, Q extends RpcRequest<R>> void register(Class<Q> type, RpcHandler<Q, R> handler) {
+    addRoutes(type, request -> handler.handle(type.cast(request)));
+  }
+
+  /**
+   * Sets one handler for all cases of a sealed request type. It must return the response type of
+   * the case that it receives.
+   */
+  public <Q> void registerSubtypes(Class<Q> type, RpcHandler<Q, Object> handler) {
+    addRoutes(type, request -> handler.handle(type.cast(request)));
+  }
+
+  private void addRoutes(Class<?> type, RpcHandler<Object, Object> handler) {
+    if (type.isSealed()) {
+      for (Class<?> subtype : type.getPermittedSubclasses()) {
+        addRoutes(subtype, handler);
+      }
+    } else {
+      routes.put(RpcCodec.typeId(type), new RpcRoute(type, handler));
+    }
+  }
+
+  /**
+   * Decodes a request, runs its handler on the calling thread, and returns the encoded response.
+   *
+   * @throws IOException if the request is malformed, has no handler yet, or is rejected
+   */
+  public byte[] dispatch(ByteBuffer input) throws IOException {
+    String typeId = RpcCodec.decodeTypeId(input);
+    RpcRoute route = routes.get(typeId);
+    if (route == null) {
+      throw new IOException("this node has no handler for the request type " + typeId);
+    }
+    RpcRequest<?> request = RpcCodec.decodeRequest(route.type(), input);
+    try {
+      return RpcCodec.encodeResponse(request, route.handler().handle(request));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("this node is stopping", e);
+    }
+  }
+}
