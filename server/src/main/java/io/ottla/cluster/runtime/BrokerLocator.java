@@ -193,7 +193,7 @@ public abstract class BrokerLocator implements KafkaEndpoints {
   List<SegmentSource> besides(int group, DataGroupStateMachine asking) {
     return members.dataGroup(group).replicas().stream()
         .flatMap(broker -> replicaOf(broker, group).stream())
-        .filter(replica -> !replica.equals(asking.reader()))
+        .filter(replica -> !replica.equals(asking.segmentSource()))
         .toList();
   }
 

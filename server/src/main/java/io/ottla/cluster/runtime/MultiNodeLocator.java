@@ -133,7 +133,7 @@ final class MultiNodeLocator extends BrokerLocator {
   @Override
   public Optional<SegmentSource> replicaOf(Broker broker, int group) {
     return isHere(broker)
-        ? broker.store(group).map(DataGroupStateMachine::reader)
+        ? broker.store(group).map(DataGroupStateMachine::segmentSource)
         : Optional.of(nodes.brokers().replica(nodeOf(broker.id()), clusterId, group));
   }
 

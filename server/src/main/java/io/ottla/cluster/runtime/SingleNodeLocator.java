@@ -89,7 +89,7 @@ final class SingleNodeLocator extends BrokerLocator {
 
   @Override
   public Optional<SegmentSource> replicaOf(Broker broker, int group) {
-    return broker.store(group).map(DataGroupStateMachine::reader);
+    return broker.store(group).map(DataGroupStateMachine::segmentSource);
   }
 
   @Override
