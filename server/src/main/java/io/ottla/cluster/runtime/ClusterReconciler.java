@@ -1,10 +1,12 @@
 package io.ottla.cluster.runtime;
 
+import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries.NodeOrder;
 import io.ottla.cluster.api.PeerQueries.Obeyed;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.membership.BrokerControl.BrokerAction;
 import io.ottla.cluster.membership.BrokersStatus;
+import io.ottla.cluster.membership.CommandRefusedException;
 import io.ottla.cluster.membership.DeploymentView;
 import io.ottla.cluster.membership.DeploymentView.Listed;
 import io.ottla.cluster.membership.Nodes;
@@ -47,7 +49,7 @@ import org.slf4j.LoggerFactory;
  * directory is gone later, it is lost. It does not vote before it is rebuilt from the others. A
  * cluster is removed only because it was deleted, and never because it is missing from the list.
  */
-final class ClusterReconciler implements AutoCloseable {
+final class ClusterReconciler implements ClusterRegistry {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterReconciler.class);
   private static final Duration IDLE = Duration.ofMillis(250);
 
@@ -72,12 +74,15 @@ final class ClusterReconciler implements AutoCloseable {
   private final Map<UUID, String> complaints = new HashMap<>();
 
   /** Has a node join and remove clusters at once. */
+  @JsonTypeName("reconcile_clusters")
   record FollowClusters() implements NodeOrder {}
 
   /** Has a node bring its view of a cluster up to date. */
+  @JsonTypeName("refresh_metadata")
   record ProveView(UUID cluster) implements NodeOrder {}
 
   /** Has a node keep the records of these partitions for a minute, for a backup. */
+  @JsonTypeName("hold_partitions")
   record HoldPartitions(UUID cluster, Set<PartitionId> partitions) implements NodeOrder {}
 
   ClusterReconciler(Nodes nodes, ClusterProvisioner formation, Deployment deployment) {
@@ -86,12 +91,15 @@ final class ClusterReconciler implements AutoCloseable {
     this.deployment = deployment;
   }
 
-  void start() {
-    nodes.onChange(
-        () -> {
-          nudge.give();
-          deployment.all().forEach(cluster -> cluster.spread().orElseThrow().moves().nudge());
-        });
+  @Override
+  public void start() {
+    nodes
+        .quorum()
+        .onChange(
+            () -> {
+              nudge.give();
+              deployment.all().forEach(cluster -> modeOf(cluster).brokers().moves().nudge());
+            });
     measure();
     measuring.start(Thread.ofPlatform().daemon());
     holding.start(Thread.ofVirtual());
@@ -125,7 +133,7 @@ final class ClusterReconciler implements AutoCloseable {
         .answer(
             FollowClusters.class,
             _ -> {
-              var _ = nodes.provesView();
+              var _ = nodes.quorum().provesView();
               deployment.inFormation(this::follow);
               return new Obeyed();
             });
@@ -167,23 +175,23 @@ final class ClusterReconciler implements AutoCloseable {
     return new BrokersStatus(
         room,
         deployment.all().stream()
-            .collect(
-                Collectors.toMap(Cluster::id, cluster -> cluster.spread().orElseThrow().word())));
+            .collect(Collectors.toMap(Cluster::id, cluster -> modeOf(cluster).brokers().word())));
   }
 
   /** One thread at a time, so that older words never follow newer ones. */
   private synchronized void hear() {
-    Map<Integer, BrokersStatus> words = nodes.brokersWords();
-    deployment.all().forEach(cluster -> cluster.hear(words));
+    Map<Integer, BrokersStatus> words = nodes.members().brokersWords();
+    deployment.all().forEach(cluster -> modeOf(cluster).leaders().hear(words));
   }
 
   /**
    * Returns whether it is proven that this node has the named cluster if there is one, or else all
    * clusters.
    */
-  boolean provesClusters(Optional<String> name) {
-    return nodes.provesView()
-        && nodes.view().clusters().stream()
+  @Override
+  public boolean provesClusters(Optional<String> name) {
+    return nodes.quorum().provesView()
+        && nodes.quorum().view().clusters().stream()
             .map(Listed::identity)
             .filter(listed -> name.orElse(listed.name()).equals(listed.name()))
             .allMatch(listed -> withId(listed.clusterId()).isPresent());
@@ -195,12 +203,14 @@ final class ClusterReconciler implements AutoCloseable {
    *
    * @param kafkaPort the choice of its ports, as {@link KafkaPorts} has it
    */
-  ServiceResult<Cluster> create(Deployment.WantedCluster wanted, int kafkaPort) throws IOException {
+  @Override
+  public ServiceResult<Cluster> create(Deployment.WantedCluster wanted, int kafkaPort)
+      throws IOException {
     Optional<ServiceError> taken = formation.refusalOfDirectory(wanted.logDirectory());
     if (taken.isPresent()) {
       return ServiceResult.refused(taken.get());
     }
-    Optional<List<Integer>> homes = nodes.place(wanted.brokers());
+    Optional<List<Integer>> homes = nodes.controller().place(wanted.brokers());
     if (homes.isEmpty()) {
       return ServiceResult.refused(
           ErrorCode.TOO_MANY_CLUSTERS,
@@ -208,14 +218,14 @@ final class ClusterReconciler implements AutoCloseable {
               .formatted(wanted.brokers()));
     }
     ClusterIdentity identity = formation.identity(wanted, homes.get());
-    return agree(() -> nodes.create(identity, kafkaPort, homes.get()))
+    return agree(() -> nodes.controller().create(identity, kafkaPort, homes.get()))
         .then(_ -> awaitFormed(identity));
   }
 
   private ServiceResult<Cluster> awaitFormed(ClusterIdentity identity) {
     follow();
     Optional<Cluster> here = withId(identity.clusterId());
-    if (here.isPresent() && ClusterProvisioner.awaitFormed(here.get(), nodes::isLeading)) {
+    if (here.isPresent() && ClusterProvisioner.awaitFormed(here.get(), nodes.quorum()::isLeading)) {
       nodes.others().askAll(new FollowClusters());
       return ServiceResult.ok(here.get());
     }
@@ -229,28 +239,30 @@ final class ClusterReconciler implements AutoCloseable {
    * Has the nodes agree that a cluster is deleted, whether or not this one could join it. Returns
    * empty if there is no such cluster, or if it is here but damaged.
    */
-  Optional<ServiceResult<Done>> delete(String name) {
+  @Override
+  public Optional<ServiceResult<Done>> delete(String name) {
     if (deployment.notServed().stream().anyMatch(other -> other.isCalled(name))
         && deployment.find(name).isEmpty()) {
       return Optional.empty();
     }
     return Stream.concat(
             deployment.all().stream().map(Cluster::identity),
-            nodes.view().clusters().stream().map(Listed::identity))
+            nodes.quorum().view().clusters().stream().map(Listed::identity))
         .filter(identity -> identity.name().equals(name))
         .findFirst()
         .map(
             identity ->
                 agree(
                     () -> {
-                      nodes.delete(identity.clusterId());
+                      nodes.controller().delete(identity.clusterId());
                       nodes.others().askAll(new FollowClusters());
                     }));
   }
 
   /** Has all nodes take another choice of ports for Kafka's clients. */
-  ServiceResult<Done> listenOn(Cluster cluster, int kafkaPort) {
-    return agree(() -> nodes.listenOn(cluster.id(), kafkaPort));
+  @Override
+  public ServiceResult<Done> listenOn(Cluster cluster, int kafkaPort) {
+    return agree(() -> nodes.controller().listenOn(cluster.id(), kafkaPort));
   }
 
   /** A step that waits for the other nodes or for the disk. */
@@ -262,7 +274,7 @@ final class ClusterReconciler implements AutoCloseable {
     try {
       submission.run();
       return ServiceResult.ok(Done.DONE);
-    } catch (Nodes.CommandRefusedException e) { // only a creation is ever refused
+    } catch (CommandRefusedException e) { // only a creation is ever refused
       return ServiceResult.refused(
           ServiceError.of(ErrorCode.CLUSTER_EXISTS, e.getMessage()).inField("name"));
     } catch (IOException e) {
@@ -282,7 +294,7 @@ final class ClusterReconciler implements AutoCloseable {
                 cluster
                     .broker(id)
                     .filter(cluster.places()::isHere)
-                    .map(broker -> cluster.control(broker, action)))
+                    .map(broker -> cluster.places().control(broker, action)))
         .orElse("the node does not have the broker yet");
   }
 
@@ -292,7 +304,17 @@ final class ClusterReconciler implements AutoCloseable {
         .flatMap(
             places ->
                 places.here().stream().flatMap(broker -> broker.store(group).stream()).findAny())
-        .map(DataGroupStateMachine::reader);
+        .map(DataGroupStateMachine::segmentSource);
+  }
+
+  @Override
+  public boolean hasReplicatedClusters() {
+    return !nodes.quorum().view().clusters().isEmpty();
+  }
+
+  /** {@link MultiNodeDeployment} creates both this reconciler and the mode of every cluster. */
+  private static MultiNodeCluster modeOf(Cluster cluster) {
+    return (MultiNodeCluster) cluster.mode();
   }
 
   private Optional<Cluster> withId(UUID id) {
@@ -309,8 +331,8 @@ final class ClusterReconciler implements AutoCloseable {
     if (closed) {
       return;
     }
-    boolean isWhole = nodes.isWhole(); // before the view is read
-    DeploymentView view = nodes.view();
+    boolean isWhole = nodes.quorum().isWhole(); // before the view is read
+    DeploymentView view = nodes.quorum().view();
     for (Cluster cluster : deployment.all()) {
       if (view.deleted().contains(cluster.id())) {
         tryOrComplain(cluster.identity(), () -> deployment.deleteShown(cluster));
@@ -329,8 +351,8 @@ final class ClusterReconciler implements AutoCloseable {
       deployment.listenOn(cluster, listed.kafkaPort().getAsInt());
     }
     cluster.initializeIfNew();
-    cluster.splitInto(listed.identity());
-    cluster.dealPartitions();
+    modeOf(cluster).splitInto(listed.identity());
+    modeOf(cluster).dealPartitions();
   }
 
   /** Takes a step for one cluster. Its failure is logged once, and keeps no other from its turn. */
@@ -351,28 +373,28 @@ final class ClusterReconciler implements AutoCloseable {
     ClusterIdentity identity = listed.identity();
     Cluster cluster = made.get(identity.clusterId());
     if (cluster == null) {
-      boolean isLost = listed.madeOn().contains(nodes.id());
+      boolean isLost = listed.madeOn().contains(nodes.members().id());
       if (isLost) {
         LOG.warn("broker is lost, and rebuilt from the others: cluster={}", identity.name());
       }
-      Topology topology = nodes.view().topology();
+      Topology topology = nodes.quorum().view().topology();
       IntPredicate beginsHere =
           broker ->
               topology
                   .home(new BrokerName(identity.clusterId(), broker))
-                  .equals(new BrokerAssignment(nodes.id(), 0));
+                  .equals(new BrokerAssignment(nodes.members().id(), 0));
       cluster =
           formation.adopt(identity, beginsHere, isLost, listed.kafkaPort().orElse(KafkaPorts.NONE));
       made.put(identity.clusterId(), cluster);
     }
     // In this order: a directory that is there at a start takes part, and must have been noted.
-    nodes.made(identity.clusterId());
+    nodes.controller().made(identity.clusterId());
     cluster.homes().ready();
     cluster.start();
     made.remove(identity.clusterId());
     deployment.add(cluster);
     nodes.tell();
-    cluster.spread().orElseThrow().moves().nudge();
+    modeOf(cluster).brokers().moves().nudge();
     LOG.info(
         "cluster joined: cluster={} brokers={}",
         identity.name(),
