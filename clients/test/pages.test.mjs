@@ -5,10 +5,15 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { freePort, openPage, serve, start, startOttla, startProxy, until } from './harness.mjs';
 
-// The first line of each block is a comment with its file's name.
+// The first line of each program is a comment with its file name. DocumentsIT runs the unnamed blocks without a language, and checks
+// their output, which is in the json and text blocks.
 const pages = ['clients.md', 'queues.md', 'recipes.md'].map((page) => readFileSync(page, 'utf8')).join('');
-const blocks = new Map([...pages.matchAll(/^```\w*\n(.*?)^```/gms)].map(([, code]) => [code.split(/\s/)[1], code]));
-blocks.set('two-lines.sh', readFileSync('README.md', 'utf8').match(/^while job=.*\n.*\n/m)[0]);
+const blocks = new Map(
+  [...pages.matchAll(/^```(\w*)\n(.*?)^```/gms)]
+    .filter(([, language, code]) => !['', 'json', 'text'].includes(language) || code.startsWith('# '))
+    .map(([, , code]) => [code.split(/\s/)[1], code]),
+);
+blocks.set('worker.mjs', readFileSync('README.md', 'utf8').match(/^```js\n(.*?)^```/ms)[1]);
 const untested = new Set(blocks.keys());
 const timeout = 300_000;
 
@@ -50,7 +55,7 @@ test('the pages', async (suite) => {
   const topics = (await server.ask('/topic')).topics.filter((topic) => !topic.internal).map((topic) => topic.name);
   const cents = async (topic) => (await server.events(topic)).map((event) => event.value.cents);
   const place = (...amounts) =>
-    server.ask('/events', { topic: 'orders', events: amounts.map((cents) => ({ id: `o-${cents}`, key: 'ada', value: { cents } })) });
+    server.ask('/events', { topic: 'purchases', events: amounts.map((cents) => ({ id: `o-${cents}`, key: 'ada', value: { cents } })) });
   const it = (claim, body) =>
     suite.test(claim, { timeout }, async (t) => {
       for (const name of ['visits', ...topics]) await fetch(`${server.url}/topic/${name}`, { method: 'DELETE' });
@@ -88,7 +93,7 @@ test('the pages', async (suite) => {
     const proxy = await startProxy(t, server.url);
     proxy.loseAnswer(/^POST/);
     assert.equal(JSON.parse(await run(t, ['sh', extract('once.sh', proxy)])).repeated, true);
-    assert.deepEqual((await server.events('orders')).map((event) => event.headers['ottla-id']), ['o-1', 'o-2', 'o-3', 'o-4']);
+    assert.deepEqual((await server.events('purchases')).map((event) => event.headers['ottla-id']), ['o-1', 'o-2', 'o-3', 'o-4']);
   });
 
   await it('a worker that is killed before its commit books each order once', async (t) => {
@@ -101,11 +106,11 @@ test('the pages', async (suite) => {
     const worker = start(t, ['python3', extract('worker.py', proxy)]);
     await worker.exitCode;
     assert.equal(sql('SELECT sum(cents) FROM revenue'), '7');
-    assert.equal(await server.hasCommittedAll('accounting', 'orders'), false);
+    assert.equal(await server.hasCommittedAll('accounting', 'purchases'), false);
 
     await place(8);
     start(t, ['python3', extract('worker.py', server)]);
-    await until(() => server.hasCommittedAll('accounting', 'orders'));
+    await until(() => server.hasCommittedAll('accounting', 'purchases'));
     assert.equal(sql('SELECT sum(cents) FROM revenue'), '15');
   });
 
@@ -136,33 +141,43 @@ test('the pages', async (suite) => {
     await until(async () => (await accepted('billing')) === 3);
   });
 
-  await it("the README's two lines are a worker, through a failure and a killed server", async (t) => {
-    writeFileSync('send-mails', '#!/bin/sh\nmkdir failed-once 2>/dev/null && exit 1\ncat', { mode: 0o755 });
-    await server.ask('/queue', { name: 'senders', topics: ['orders'], lease_ms: 2000 });
+  await it("the README's worker processes and accepts an order", async (t) => {
+    await server.ask('/queue', { name: 'receipts', topics: ['purchases'] });
+    await server.ask('/events', { topic: 'purchases', key: 'u42', value: { total: 99 } });
+    const worker = start(t, ['node', extract('worker.mjs', server)]);
+    await until(() => accepted('receipts'));
+    assert.equal(worker.output, 'Sending u42 a receipt for 99\n');
+    await worker.kill();
+    await fetch(`${server.url}/queue/receipts`, { method: 'DELETE' });
+  });
+
+  await it('the curl worker survives a failed job and a killed server', async (t) => {
+    writeFileSync('send-mail', '#!/bin/sh\nmkdir failed-once 2>/dev/null && exit 1\ncat', { mode: 0o755 });
+    await server.ask('/queue', { name: 'receipts', topics: ['purchases'], lease_ms: 2000 });
     await place(1, 2);
-    const worker = start(t, ['bash', extract('two-lines.sh', server)]);
-    await until(async () => (await accepted('senders')) === 2);
+    const worker = start(t, ['bash', extract('curl-worker.sh', server)]);
+    await until(async () => (await accepted('receipts')) === 2);
     await server.kill();
     await server.start();
     await place(3);
-    await until(async () => (await accepted('senders')) === 3);
+    await until(async () => (await accepted('receipts')) === 3);
     assert.deepEqual(worker.output.match(/\d+/g).sort(), ['1', '2', '3']);
   });
 
   await it('a relay that is killed between publish and delete stores each row once', async (t) => {
     sql(`\\i ${extract('outbox.sql', server)}
-      BEGIN; INSERT INTO outbox (topic, key, value) VALUES ('orders', 'ada', '{"cents": -1}'); ROLLBACK;
-      INSERT INTO outbox (topic, key, value) SELECT 'orders', 'ada', jsonb_build_object('cents', n) FROM generate_series(0, 99) n;`);
+      BEGIN; INSERT INTO outbox (topic, key, value) VALUES ('purchases', 'ada', '{"cents": -1}'); ROLLBACK;
+      INSERT INTO outbox (topic, key, value) SELECT 'purchases', 'ada', jsonb_build_object('cents', n) FROM generate_series(0, 99) n;`);
     const proxy = await startProxy(t, server.url);
     const relay = start(t, ['python3', extract('relay.py', proxy)]);
     await proxy.loseAnswer(new RegExp(sql(`SELECT id FROM outbox WHERE value = '{"cents": 29}'`)), relay.kill);
-    assert.equal((await cents('orders')).at(-1), 29);
+    assert.equal((await cents('purchases')).at(-1), 29);
     assert.equal(sql("SELECT value -> 'cents' FROM outbox ORDER BY seq LIMIT 1"), '29');
 
     start(t, ['python3', 'relay.py']);
     start(t, ['python3', 'relay.py']);
     await until(() => sql('SELECT count(*) FROM outbox') === '0');
-    assert.deepEqual(await cents('orders'), [1200, ...Array(100).keys()]);
+    assert.deepEqual(await cents('purchases'), [1200, ...Array(100).keys()]);
     assert.equal(proxy.requests.length, 102, 'Only one row is sent twice, because the second relay waits.');
   });
 
@@ -178,9 +193,9 @@ test('the pages', async (suite) => {
 
   await it('the export has exactly one day', async (t) => {
     const times = ['2020-12-22T23:59:59.999Z', '2020-12-23T00:00Z', '2020-12-23T23:59:59.999Z', '2020-12-24T00:00Z'];
-    await server.ask('/events', { topic: 'orders', events: times.map((value) => ({ key: 'ada', value, timestamp: Date.parse(value) })) });
+    await server.ask('/events', { topic: 'purchases', events: times.map((value) => ({ key: 'ada', value, timestamp: Date.parse(value) })) });
     await run(t, ['sh', extract('export.sh', server), '2020-12-23', '2020-12-24'], env);
-    const lines = (await run(t, ['zcat', 'orders-2020-12-23.ndjson.gz'])).trim().split('\n');
+    const lines = (await run(t, ['zcat', 'purchases-2020-12-23.ndjson.gz'])).trim().split('\n');
     assert.deepEqual(lines.map((line) => JSON.parse(line).value), times.slice(1, 3));
   });
 });

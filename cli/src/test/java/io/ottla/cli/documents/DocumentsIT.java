@@ -14,13 +14,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Every command that these documents show works as it is printed there, against a server of this
- * test's own. The shell has no locale and lives in another time zone, and the server's numbers
- * would be Arabic if anything of it depended on that.
+ * Runs the commands of the README and then of each guide, in the order of the manual's index, in
+ * one shell against one server. {@link ShownCommand} defines which blocks are run. Requires {@code
+ * curl}, {@code jq} and {@code sqlite3}.
+ *
+ * <p>The shell uses the C locale, the server an Arabic locale, and both a non-UTC time zone, to
+ * detect output that depends on these settings.
  */
 @Tag("slow")
 class DocumentsIT {
-  private static final Path ROOT = Path.of(System.getProperty("ottla.root", "..")).toAbsolutePath();
+  private static final Path ROOT = Manual.ROOT;
   private static final String USUAL_PORT = "8080";
   private static final List<String> ELSEWHERE =
       List.of("-Duser.language=ar", "-Duser.country=EG", "-Duser.timezone=Asia/Kolkata");
@@ -31,19 +34,12 @@ class DocumentsIT {
   @TempDir private Path directory;
 
   @Test
-  void theReadmeAndTheHttpGuideAreTrue() throws IOException, InterruptedException {
-    follow(ShownCommand.TOUR);
-  }
+  void theReadmeAndTheGuidesWorkInReadingOrder() throws IOException, InterruptedException {
+    List<String> documents = new ArrayList<>(Manual.readingOrder());
+    documents.add("cli/src/test/resources/requests.md");
+    documents.add("cli/src/test/resources/session.md");
 
-  @Test
-  void thePagesAboutTheCommandLineAndAboutOperatingAreTrue()
-      throws IOException, InterruptedException {
-    follow(
-        List.of(
-            "docs/cli.md",
-            "docs/operations.md",
-            "docs/troubles.md",
-            "cli/src/test/resources/session.md"));
+    follow(documents);
   }
 
   private void follow(List<String> documents) throws IOException, InterruptedException {

@@ -11,9 +11,10 @@ import java.util.stream.Collectors;
 /**
  * A command that a document shows, and what it prints as far as that is shown. Immutable.
  *
- * <p>In a fenced block without a language every line is a command. If some begin with {@code $},
- * those are the commands, and what follows each is its output. A block of {@code json} or {@code
- * text} right behind shows the output of the last one. Blocks of {@code sh} are not to be run.
+ * <p>In a fenced block without a language every line is a command, except for comments ({@code #})
+ * and lines that continue a command after a backslash. If some begin with {@code $}, those are the
+ * commands, and what follows each is its output. A block of {@code json} or {@code text} right
+ * behind shows the output of the last one. Blocks of {@code sh} are not to be run.
  *
  * @param where file and line, for messages
  * @param printed empty if nothing is shown
@@ -21,7 +22,12 @@ import java.util.stream.Collectors;
 public record ShownCommand(String where, String command, List<String> printed) {
   /** The documents of a newcomer's tour, from the checkout's root. Each continues the last. */
   public static final List<String> TOUR =
-      List.of("README.md", "docs/http.md", "cli/src/test/resources/requests.md");
+      List.of(
+          "README.md",
+          "docs/concepts.md",
+          "docs/reliability.md",
+          "docs/http.md",
+          "cli/src/test/resources/requests.md");
 
   private static final String FENCE = "```";
   private static final String PROMPT = "$ ";
@@ -66,7 +72,13 @@ public record ShownCommand(String where, String command, List<String> printed) {
   private static void addAll(List<ShownCommand> commands, String where, List<String> block) {
     boolean prompts = block.stream().anyMatch(line -> line.startsWith(PROMPT));
     for (String line : block) {
-      if (!prompts || line.startsWith(PROMPT)) {
+      if (!prompts && line.startsWith("#")) {
+        continue;
+      }
+      if (!commands.isEmpty() && commands.getLast().command().endsWith("\\")) {
+        String continued = commands.removeLast().command() + "\n" + line;
+        commands.add(new ShownCommand(where, continued, List.of()));
+      } else if (!prompts || line.startsWith(PROMPT)) {
         String command = prompts ? line.substring(PROMPT.length()) : line;
         commands.add(new ShownCommand(where, command, List.of()));
       } else {

@@ -19,7 +19,7 @@ final class ClientGuide {
   static void create(String url) {
     // docs/java.md: create
     try (var admin = new OttlaAdmin(url)) {
-      admin.createTopic(null, "orders", Settings.NONE.with("partitions", 3));
+      admin.createTopic(null, "web-orders", Settings.NONE.with("partitions", 3));
     }
     // docs/java.md: end
   }
@@ -27,7 +27,7 @@ final class ClientGuide {
   static void publish(String url) {
     // docs/java.md: publish
     try (var producer = new OttlaProducer(ProducerConfig.builder(url).build())) {
-      var order = ProducerRecord.ofJson("orders", "u42", "{\"total\":99}").withId("o-77");
+      var order = ProducerRecord.ofJson("web-orders", "u42", "{\"total\":99}").withId("o-77");
       var stored = producer.send(order).join();
       System.out.println(stored.offset() + ", repeated: " + stored.repeated());
     }
@@ -36,9 +36,9 @@ final class ClientGuide {
 
   static void work(String url) {
     // docs/java.md: work
-    var config = ConsumerConfig.builder(url).group("billing").clientId("web-1").autoCommit(false);
+    var config = ConsumerConfig.builder(url).group("shipping").clientId("web-1").autoCommit(false);
     try (var consumer = new OttlaConsumer(config.build())) {
-      consumer.subscribe("orders");
+      consumer.subscribe("web-orders");
       for (var order : consumer.poll(Duration.ofSeconds(5))) {
         System.out.println(order.keyText() + " " + order.valueText());
       }
@@ -50,7 +50,7 @@ final class ClientGuide {
   static void replay(String url) {
     // docs/java.md: replay
     try (var reader = new OttlaReader(ServerAddress.of(url))) {
-      var request = new ReadRequest(null, "orders", 500, 1_000_000, Duration.ZERO);
+      var request = new ReadRequest(null, "web-orders", 500, 1_000_000, Duration.ZERO);
       var page = reader.read(request, 0, "earliest");
       System.out.println(page.records() + ", continue at " + page.nextOffset());
     }

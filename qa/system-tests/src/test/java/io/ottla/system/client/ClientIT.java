@@ -294,7 +294,7 @@ class ClientIT {
     ClientGuide.work(url);
     ClientGuide.replay(url);
 
-    assertThat(committed("billing", "orders")).containsExactlyInAnyOrder(1L, 0L, 0L);
+    assertThat(committed("shipping", "web-orders")).containsExactlyInAnyOrder(1L, 0L, 0L);
   }
 
   private static List<Long> committed(String group, String topic) throws Exception {
