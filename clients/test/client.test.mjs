@@ -12,11 +12,11 @@ const warn = () => {};
 test('the Node client', async (suite) => {
   const server = await startOttla(suite);
   const stored = async (topic) => (await server.events(topic)).map((event) => event.value);
-  const fill = (topic, values) => server.ask('/events', { topic, events: values.map((value) => ({ key: 'k', value })) });
+  const fill = (topic, values) => server.request('/events', { topic, events: values.map((value) => ({ key: 'k', value })) });
   let topics = 0;
   const it = (name, body) =>
     suite.test(name, { timeout: 180_000 }, async (t) => {
-      const { name: topic } = await server.ask('/topic', { name: `t${topics++}`, partitions: 2, max_record_bytes: 1000 });
+      const { name: topic } = await server.request('/topic', { name: `t${topics++}`, partitions: 2, max_record_bytes: 1000 });
       const proxy = await startProxy(t, server.url);
       await body({ t, topic, proxy, ottla: new Ottla(proxy.url, { warn }) });
     });
@@ -41,32 +41,32 @@ test('the Node client', async (suite) => {
   });
 
   await it('processes a queue despite a lost response, and renews its lease', async ({ ottla, topic, proxy }) => {
-    await server.ask('/queue', { name: topic, topics: [topic], lease_ms: 3000, ordered: true });
+    await server.request('/queue', { name: topic, topics: [topic], lease_ms: 3000, ordered: true });
     await fill(topic, ['bad', 'flaky', 'slow']);
-    proxy.loseAnswer(/"reject"/);
+    proxy.dropResponse(/"reject"/);
     const stop = new AbortController();
     const seen = [];
     await ottla.work(topic, async ({ value }) => {
       if (seen.push(value) <= 2) throw value === 'bad' ? new Rejected('never') : new Error('later');
       if (value !== 'slow') return;
-      seen.push(...(await server.ask(`/queue/${topic}/take`, { wait_ms: 4000 })).events);
+      seen.push(...(await server.request(`/queue/${topic}/take`, { wait_ms: 4000 })).events);
       stop.abort();
     }, stop.signal);
 
     assert.deepEqual(seen, ['bad', 'flaky', 'flaky', 'slow']);
-    const { accepted, dead } = await server.ask(`/queue/${topic}`);
+    const { accepted, dead } = await server.request(`/queue/${topic}`);
     assert.deepEqual([accepted, dead], [2, 1]);
     await assert.rejects(ottla.work('none', () => {}), { code: 'queue_not_found' });
   });
 
   await it('appends once if a response is lost', async ({ ottla, topic, proxy }) => {
-    proxy.loseAnswer(/^POST/);
+    proxy.dropResponse(/^POST/);
     assert.equal((await ottla.publish(topic, { value: 1 })).repeated, true);
     assert.deepEqual(await stored(topic), [1]);
   });
 
   await it('preserves order despite lost responses and a killed server', async ({ ottla, topic, proxy }) => {
-    const faults = [proxy.loseAnswer(/"value":100,/), proxy.loseAnswer(/"value":900,/, server.kill).then(server.start)];
+    const faults = [proxy.dropResponse(/"value":100,/), proxy.dropResponse(/"value":900,/, server.kill).then(server.start)];
     const consumed = consumeUpTo(1999, ottla, topic);
     const producer = ottla.producer(topic, { batchBytes: 4000 });
     const receipts = Promise.all(range(2000).map((value) => producer.send({ key: 'k', value })));
@@ -109,9 +109,9 @@ test('the Node client', async (suite) => {
 
   await it('reports whether a failed event may be stored', async ({ ottla, topic, proxy }) => {
     await assert.rejects(ottla.publish('absent', { value: 1 }), { code: 'topic_not_found', status: 404, appended: false });
-    proxy.loseAnswer(/^POST/);
+    proxy.dropResponse(/^POST/);
     await assert.rejects(new Ottla(proxy.url, { retryMs: 0 }).publish(topic, { value: 1 }), { code: 'no_answer', appended: 'unknown' });
-    proxy.loseAnswer(/^POST/, () => ottla.request('DELETE', `/topic/${topic}`));
+    proxy.dropResponse(/^POST/, () => ottla.request('DELETE', `/topic/${topic}`));
     await assert.rejects(ottla.publish(topic, { value: 1 }), { code: 'topic_not_found', appended: 'unknown' });
   });
 
@@ -123,7 +123,7 @@ test('the Node client', async (suite) => {
 
   await it('skips nothing if the first poll, a later poll and a commit lose their responses', async ({ ottla, topic, proxy }) => {
     await fill(topic, range(1200));
-    const faults = [/^GET/, /^GET.*cursor/, /^POST \/offset/].map((pattern) => proxy.loseAnswer(pattern));
+    const faults = [/^GET/, /^GET.*cursor/, /^POST \/offset/].map((pattern) => proxy.dropResponse(pattern));
     assert.deepEqual(await consumeUpTo(1199, ottla, topic), range(1200));
     await Promise.all(faults);
     assert.ok(await server.hasCommittedAll(topic, topic));

@@ -52,14 +52,14 @@ test('the pages', async (suite) => {
   const server = await startOttla(suite);
   const env = { OTTLA_URL: server.url, PYTHONUNBUFFERED: '1' };
   await run(suite, ['sh', '-e', extract('topics.sh', server)], env);
-  const topics = (await server.ask('/topic')).topics.filter((topic) => !topic.internal).map((topic) => topic.name);
+  const topics = (await server.request('/topic')).topics.filter((topic) => !topic.internal).map((topic) => topic.name);
   const cents = async (topic) => (await server.events(topic)).map((event) => event.value.cents);
   const place = (...amounts) =>
-    server.ask('/events', { topic: 'purchases', events: amounts.map((cents) => ({ id: `o-${cents}`, key: 'ada', value: { cents } })) });
+    server.request('/events', { topic: 'purchases', events: amounts.map((cents) => ({ id: `o-${cents}`, key: 'ada', value: { cents } })) });
   const it = (claim, body) =>
     suite.test(claim, { timeout }, async (t) => {
       for (const name of ['visits', ...topics]) await fetch(`${server.url}/topic/${name}`, { method: 'DELETE' });
-      for (const name of topics) await server.ask('/topic', { name });
+      for (const name of topics) await server.request('/topic', { name });
       await body(t);
     });
   startPostgres(suite);
@@ -69,7 +69,7 @@ test('the pages', async (suite) => {
     await until(() => program.output.endsWith('2\n'));
     assert.equal(program.output, '/home\n/cart\n/pay\n0\n1\n2\n');
     await program.kill();
-    const { consumers } = await server.ask('/consumer?group=stats');
+    const { consumers } = await server.request('/consumer?group=stats');
     for (const { consumer_id } of consumers) await fetch(`${server.url}/consumer/${consumer_id}`, { method: 'DELETE' });
   }
 
@@ -91,7 +91,7 @@ test('the pages', async (suite) => {
       await run(t, [...command, name]);
     }
     const proxy = await startProxy(t, server.url);
-    proxy.loseAnswer(/^POST/);
+    proxy.dropResponse(/^POST/);
     assert.equal(JSON.parse(await run(t, ['sh', extract('once.sh', proxy)])).repeated, true);
     assert.deepEqual((await server.events('purchases')).map((event) => event.headers['ottla-id']), ['o-1', 'o-2', 'o-3', 'o-4']);
   });
@@ -114,14 +114,14 @@ test('the pages', async (suite) => {
     assert.equal(sql('SELECT sum(cents) FROM revenue'), '15');
   });
 
-  const accepted = async (queue) => (await server.ask(`/queue/${queue}`)).accepted;
+  const accepted = async (queue) => (await server.request(`/queue/${queue}`)).accepted;
 
   await it('a worker that is killed between its publish and its accept makes each invoice once', async (t) => {
     await run(t, ['sh', extract('queue.sh', server)], env);
     await place(1, -2, 3);
     const proxy = await startProxy(t, server.url);
     const worker = start(t, ['python3', extract('invoice.py', proxy)]);
-    await proxy.loseAnswer(/invoice-o-3/, worker.kill);
+    await proxy.dropResponse(/invoice-o-3/, worker.kill);
     assert.deepEqual([await cents('invoices'), await accepted('billing')], [[1, 3], 1]);
 
     start(t, ['python3', 'invoice.py']);
@@ -133,7 +133,7 @@ test('the pages', async (suite) => {
     writeFileSync('charge.sh', 'cents=$(jq .cents); echo $cents; exit $cents');
     await place(1, 65, 0);
     const worker = start(t, ['sh', extract('work.sh', server)], env);
-    await until(async () => (await server.ask('/queue/billing')).dead === 2);
+    await until(async () => (await server.request('/queue/billing')).dead === 2);
     assert.deepEqual(worker.output.match(/^\d+$/gm).sort(), ['0', '1', '1', '1', '65']);
 
     writeFileSync('charge.sh', 'true');
@@ -142,8 +142,8 @@ test('the pages', async (suite) => {
   });
 
   await it("the README's worker processes and accepts an order", async (t) => {
-    await server.ask('/queue', { name: 'receipts', topics: ['purchases'] });
-    await server.ask('/events', { topic: 'purchases', key: 'u42', value: { total: 99 } });
+    await server.request('/queue', { name: 'receipts', topics: ['purchases'] });
+    await server.request('/events', { topic: 'purchases', key: 'u42', value: { total: 99 } });
     const worker = start(t, ['node', extract('worker.mjs', server)]);
     await until(() => accepted('receipts'));
     assert.equal(worker.output, 'Sending u42 a receipt for 99\n');
@@ -153,7 +153,7 @@ test('the pages', async (suite) => {
 
   await it('the curl worker survives a failed job and a killed server', async (t) => {
     writeFileSync('send-mail', '#!/bin/sh\nmkdir failed-once 2>/dev/null && exit 1\ncat', { mode: 0o755 });
-    await server.ask('/queue', { name: 'receipts', topics: ['purchases'], lease_ms: 2000 });
+    await server.request('/queue', { name: 'receipts', topics: ['purchases'], lease_ms: 2000 });
     await place(1, 2);
     const worker = start(t, ['bash', extract('curl-worker.sh', server)]);
     await until(async () => (await accepted('receipts')) === 2);
@@ -170,7 +170,7 @@ test('the pages', async (suite) => {
       INSERT INTO outbox (topic, key, value) SELECT 'purchases', 'ada', jsonb_build_object('cents', n) FROM generate_series(0, 99) n;`);
     const proxy = await startProxy(t, server.url);
     const relay = start(t, ['python3', extract('relay.py', proxy)]);
-    await proxy.loseAnswer(new RegExp(sql(`SELECT id FROM outbox WHERE value = '{"cents": 29}'`)), relay.kill);
+    await proxy.dropResponse(new RegExp(sql(`SELECT id FROM outbox WHERE value = '{"cents": 29}'`)), relay.kill);
     assert.equal((await cents('purchases')).at(-1), 29);
     assert.equal(sql("SELECT value -> 'cents' FROM outbox ORDER BY seq LIMIT 1"), '29');
 
@@ -193,7 +193,7 @@ test('the pages', async (suite) => {
 
   await it('the export has exactly one day', async (t) => {
     const times = ['2020-12-22T23:59:59.999Z', '2020-12-23T00:00Z', '2020-12-23T23:59:59.999Z', '2020-12-24T00:00Z'];
-    await server.ask('/events', { topic: 'purchases', events: times.map((value) => ({ key: 'ada', value, timestamp: Date.parse(value) })) });
+    await server.request('/events', { topic: 'purchases', events: times.map((value) => ({ key: 'ada', value, timestamp: Date.parse(value) })) });
     await run(t, ['sh', extract('export.sh', server), '2020-12-23', '2020-12-24'], env);
     const lines = (await run(t, ['zcat', 'purchases-2020-12-23.ndjson.gz'])).trim().split('\n');
     assert.deepEqual(lines.map((line) => JSON.parse(line).value), times.slice(1, 3));
@@ -215,7 +215,7 @@ test('the live page needs a login but no token, and survives a killed server', {
     http { access_log off; server { listen ${site}; include ${recipe}; location / { proxy_pass ${application}; } } }`);
   start(t, ['/usr/sbin/nginx', '-p', process.cwd(), '-c', 'nginx.conf', '-e', 'nginx.log']);
   await until(() => fetch(`http://${site}`));
-  const sell = (item) => server.ask('/events', { topic: 'sales', value: { item } });
+  const sell = (item) => server.request('/events', { topic: 'sales', value: { item } });
 
   assert.equal((await fetch(`http://${site}/live`)).status, 401);
   const tampered = await fetch(`http://${site}/live?topic=orders&group=billing`, { headers: { Cookie: 'user=ada' } });

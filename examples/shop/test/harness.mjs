@@ -58,19 +58,19 @@ export async function startOttla(t, options = [], token, port) {
       server.kill = start(t, command, { OTTLA_LOG_LEVEL: 'error', OTTLA_LOG_AUDIT: 'off' }).kill;
       await until(async () => (await fetch(`${server.url}/health/ready`)).status < 500); // A TLS port returns 400.
     },
-    async ask(path, body) {
+    async request(path, body) {
       const headers = { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }) };
       const response = await fetch(server.url + path, { method: body ? 'POST' : 'GET', headers, body: JSON.stringify(body) });
       if (!response.ok) assert.fail(await response.text());
       return response.json();
     },
     async events(topic) {
-      const { partitions } = await server.ask(`/topic/${topic}`);
-      const read = ({ partition }) => server.ask(`/events?topic=${topic}&partition=${partition}&max_events=100000&max_bytes=16000000`);
+      const { partitions } = await server.request(`/topic/${topic}`);
+      const read = ({ partition }) => server.request(`/events?topic=${topic}&partition=${partition}&max_events=100000&max_bytes=16000000`);
       return (await Promise.all(partitions.map(read))).flatMap((page) => page.events);
     },
     async hasCommittedAll(group, topic) {
-      const { partitions } = await server.ask(`/offset?group=${group}&topic=${topic}`);
+      const { partitions } = await server.request(`/offset?group=${group}&topic=${topic}`);
       return partitions.length > 0 && partitions.every((partition) => (partition.committed ?? 0) === partition.end_offset);
     },
   };
@@ -111,7 +111,7 @@ export async function startProxy(t, target, rewrite = (body) => body) {
     url: await serve(t, (request, response) => forward(request, response).catch(() => response.destroy())),
     requests,
     /** Drops the next successful response to a request whose "METHOD URL BODY" matches. `beforeDrop` runs while the client is waiting. */
-    loseAnswer: (pattern, beforeDrop) => new Promise((resolve) => dropRules.add({ pattern, beforeDrop, resolve })),
+    dropResponse: (pattern, beforeDrop) => new Promise((resolve) => dropRules.add({ pattern, beforeDrop, resolve })),
   };
 }
 

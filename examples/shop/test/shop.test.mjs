@@ -26,7 +26,7 @@ async function runShop(t, rewrite) {
   const site = await serve(t, (_, response) => response.setHeader('Content-Type', 'text/html').end(readFileSync('index.html')));
   const nodes = await startNodes(t, Number(process.env.NODES ?? 1), ['--allowed-origins', site]);
   const [server] = nodes;
-  for (const name of TOPICS) await server.ask('/topic', { name });
+  for (const name of TOPICS) await server.request('/topic', { name });
   const proxy = await startProxy(t, nodes.map((node) => node.url), rewrite);
   const page = await openPage(t);
   await page.goto(`${site}/?ottla=${proxy.url}`);
@@ -38,7 +38,7 @@ async function runShop(t, rewrite) {
   // Each service is killed after the server has stored its event, but before the response arrives.
   const launch = (command) => start(t, command, { OTTLA_URL: proxy.url });
   async function crashAt(request, command) {
-    await proxy.loseAnswer(request, launch(command).kill);
+    await proxy.dropResponse(request, launch(command).kill);
     console.log(`kill -9 ${command.join(' ')}`);
     return launch(command);
   }
@@ -46,13 +46,13 @@ async function runShop(t, rewrite) {
     crashAt(/^POST \/events.*invoices.*o-010/s, ['java', '-cp', 'lib/*:.', 'Billing']),
     crashAt(/^POST \/events.*shipments.*o-020/s, ['python3', 'warehouse.py']),
   ]);
-  const serverCrash = proxy.loseAnswer(/^POST \/events\?topic=orders.*o-060/s, () => consumerCrashes.then(() => server.kill()));
+  const serverCrash = proxy.dropResponse(/^POST \/events\?topic=orders.*o-060/s, () => consumerCrashes.then(() => server.kill()));
   const checkout = await crashAt(/^POST \/events\?topic=orders.*o-029/s, ['node', 'checkout.mjs', outbox]);
   await serverCrash;
   console.log('kill -9 ottla serve');
 
   // A customer buys while the server is down, and the first response is lost, too.
-  await Promise.all([proxy.loseAnswer(/^POST \/events .*"orders".*teapot/s), page.click('button').then(server.start)]);
+  await Promise.all([proxy.dropResponse(/^POST \/events .*"orders".*teapot/s), page.click('button').then(server.start)]);
   placed.push((await page.getByText('Ordered').textContent()).replace('Ordered ', ''));
 
   assert.equal(await checkout.exitCode, 0);

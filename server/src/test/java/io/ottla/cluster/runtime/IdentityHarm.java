@@ -8,7 +8,7 @@ import java.util.Set;
 
 /**
  * What was damaged of a deployment's identity, and what must start all the same: what is said here
- * of required starts is that of {@code docs/decisions/0017-a-directory-says-whose-it-is.md}. It
+ * of required starts is that of {@code docs/decisions/0017-directory-identity-and-quarantine.md}. It
  * demands nothing where that leaves a start open. One owner.
  */
 final class IdentityHarm {
