@@ -114,7 +114,9 @@ final class ServedNodes implements AutoCloseable {
       throws IOException, InterruptedException {
     List<String> join = freeAddresses(clocks.length);
     ServedNodes nodes = new ServedNodes(join);
-    try (ExecutorService each = Executors.newVirtualThreadPerTaskExecutor()) {
+    // Virtual threads can deadlock here: Helidon takes a lock during class initialization, which
+    // pins every carrier thread.
+    try (ExecutorService each = Executors.newCachedThreadPool()) {
       List<Future<Node>> opening = new ArrayList<>();
       for (int i = 0; i < clocks.length; i++) {
         Path home = directory.resolve("node-" + (i + 1));
