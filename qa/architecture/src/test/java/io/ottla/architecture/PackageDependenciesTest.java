@@ -42,22 +42,23 @@ class PackageDependenciesTest {
   private static final Map<String, List<String>> ALLOWED_IMPORTS =
       Map.ofEntries(
           allow("platform.concurrent"),
+          allow("platform.json"),
           allow("platform.memory"),
           allow("platform.metrics"),
           allow("platform.result"),
           allow("platform.disk", "platform.metrics"),
           allow("platform.time", "platform.disk"),
-          allow("security", "platform.concurrent platform.disk"),
+          allow("security", "platform.concurrent platform.disk platform.json"),
           allow("storage.record", "platform.disk"),
           allow("storage.segment", "platform.disk storage.record"),
           allow("storage.log", "platform.disk storage.record storage.segment"),
-          allow("storage.archive", "storage.record"),
+          allow("storage.archive", "platform.json storage.record"),
           allow("storage.catalog"),
           allow("replication", "platform.concurrent platform.disk platform.metrics"),
-          allow("replication.rpc", "security"),
+          allow("replication.rpc", "platform.json security"),
           allow("state.group"),
           allow("state.queue"),
-          allow("state.metadata", "storage.record replication.api"),
+          allow("state.metadata", "platform.json storage.record replication.api"),
           allow(
               "http",
               "platform.concurrent platform.memory platform.metrics platform.result",
@@ -276,9 +277,9 @@ class PackageDependenciesTest {
     "org.sqlite, storage.catalog",
     "org.xerial.snappy, storage.record",
     "picocli, server cli demo benchmarks torture",
-    "tools.jackson.core, security storage.archive state cluster http server client cli",
-    "tools.jackson.databind, security storage.archive state cluster http testkit demo"
-        + " benchmarks torture",
+    "tools.jackson.core, platform.json security storage.archive state cluster http server client cli",
+    "tools.jackson.databind, platform.json security storage.archive replication.rpc state cluster"
+        + " http testkit demo benchmarks torture",
     "tools.jackson.dataformat, http server testkit"
   })
   void exactlyThesePackagesUseALibrary(String library, String users) {
