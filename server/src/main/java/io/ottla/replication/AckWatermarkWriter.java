@@ -147,7 +147,7 @@ final class AckWatermarkWriter {
    */
   void voted(GroupSpec spec) {
     notedTerms.remove(spec.number());
-    config.network().activity().note();
+    config.network().activity().markActive();
     notes.soon();
   }
 }

@@ -149,7 +149,7 @@ public final class RaftBroker implements AutoCloseable {
     watch.start();
     IdleTracker activity = config.network().activity();
     Consumer<Throwable> failed = e -> fail("checkpoint failed", e);
-    chores.every(
+    chores.schedulePeriodic(
         CHORES_EVERY,
         activity,
         () -> {
@@ -162,7 +162,7 @@ public final class RaftBroker implements AutoCloseable {
           }
         },
         failed);
-    chores.every(
+    chores.schedulePeriodic(
         config.settings().balanceEvery(),
         activity,
         () -> hosted.values().forEach(each -> balancer.balance(each.replica())),
@@ -299,7 +299,7 @@ public final class RaftBroker implements AutoCloseable {
     changeCheckpoints(() -> found.checkpoints().takeBoth(index));
   }
 
-  void changeCheckpoints(IoScheduler.Chore change) throws IOException {
+  void changeCheckpoints(IoScheduler.IoTask change) throws IOException {
     checkpointing(
         () -> {
           change.run();
@@ -329,7 +329,7 @@ public final class RaftBroker implements AutoCloseable {
    * group is being rebuilt already.
    */
   void rebuild(int group) {
-    config.network().activity().note();
+    config.network().activity().markActive();
     rebuilds.start(group);
   }
 

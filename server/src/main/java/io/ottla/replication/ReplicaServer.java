@@ -1,7 +1,7 @@
 package io.ottla.replication;
 
 import io.ottla.platform.concurrent.IdleTracker;
-import io.ottla.platform.concurrent.Uninterrupted;
+import io.ottla.platform.concurrent.Uninterruptibles;
 import io.ottla.replication.api.ReplicaFiles;
 import io.ottla.replication.journal.JournalNames;
 import io.ottla.replication.replica.DivisionClose;
@@ -83,7 +83,7 @@ final class ReplicaServer implements AutoCloseable {
             .build();
     RaftSettings.setStorage(properties, raft);
     server.start();
-    if (config.network().activity() != IdleTracker.CONSTANT) {
+    if (config.network().activity() != IdleTracker.ALWAYS_ACTIVE) {
       stopPauseMonitor(server);
     }
     return new ReplicaServer(config, server, starting);
@@ -193,7 +193,7 @@ final class ReplicaServer implements AutoCloseable {
   /** Waits until these replicas are closed, and helps them out of Ratis' dead-locks. */
   private static void awaitClosed(List<DivisionClose> closing) {
     List<DivisionClose> left = new ArrayList<>(closing);
-    Uninterrupted.await(
+    Uninterruptibles.await(
         () -> {
           while (!left.isEmpty()) {
             left.forEach(DivisionClose::help);

@@ -113,7 +113,7 @@ public final class StallMonitor implements AutoCloseable {
         new WatchedWork(
             chores,
             "checkpoint or chore",
-            chores::step,
+            chores::runningTaskNumber,
             Watchdog.LOOKS,
             bounds ->
                 hosted.forEach(

@@ -129,7 +129,7 @@ final class Watchdog implements AutoCloseable {
         }
         continue;
       }
-      activity.note();
+      activity.markActive();
       int looks = before.looks() + 1;
       boolean stalled = looks >= work.patienceLooks();
       seen.put(work.key(), new Standstill(before.step(), looks, stalled));

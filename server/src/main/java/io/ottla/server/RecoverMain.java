@@ -151,7 +151,7 @@ public final class RecoverMain implements Callable<Integer> {
           lines.forEach(System.out::println);
           yield 0;
         }
-        case ServiceResult.Refused<List<String>>(ServiceError refusal) -> fail(refusal.detail());
+        case ServiceResult.Rejected<List<String>>(ServiceError refusal) -> fail(refusal.detail());
       };
     } catch (IOException e) {
       return fail(e.getMessage());

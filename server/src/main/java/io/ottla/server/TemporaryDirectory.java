@@ -1,6 +1,6 @@
 package io.ottla.server;
 
-import io.ottla.platform.disk.OwnersOnly;
+import io.ottla.platform.disk.OwnerOnlyPermissions;
 import io.ottla.platform.disk.SystemDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -75,8 +75,8 @@ final class TemporaryDirectory {
       Path own;
       try {
         Path parent = dataDirectory.resolve(PARENT);
-        Files.createDirectories(parent, OwnersOnly.directory());
-        own = Files.createTempDirectory(parent, "process-", OwnersOnly.directory());
+        Files.createDirectories(parent, OwnerOnlyPermissions.directory());
+        own = Files.createTempDirectory(parent, "process-", OwnerOnlyPermissions.directory());
       } catch (IOException e) {
         LOG.warn("directory cannot be made: directory={}", dataDirectory.resolve(PARENT), e);
         continue;

@@ -3,7 +3,7 @@ package io.ottla.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.disk.Disk.OpenMode;
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.StartedReplicas.Started;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.CheckpointStore;
@@ -30,7 +30,7 @@ class CheckpointNamesTest {
   }
 
   /** As a process leaves it that is killed between the rename and the force of the directory. */
-  private void writeAndDie(ForgetfulDisk disk, Checkpoint checkpoint) throws IOException {
+  private void writeAndDie(SimulatedDisk disk, Checkpoint checkpoint) throws IOException {
     Path beside = directory.resolve("killed.tmp");
     try (var file = disk.open(beside, OpenMode.CREATE)) {
       file.write(ByteBuffer.wrap(checkpoint.toBytes()), 0);
@@ -42,7 +42,7 @@ class CheckpointNamesTest {
   @Test
   void whatAStartGoesOnFromSurvivesAPowerCut() throws IOException {
     for (int seed = 0; seed < CUTS; seed++) {
-      ForgetfulDisk disk = new ForgetfulDisk();
+      SimulatedDisk disk = new SimulatedDisk();
       disk.createDirectories(directory);
       for (Path above = directory; above != null; above = above.getParent()) {
         disk.forceDirectory(above);
@@ -54,7 +54,7 @@ class CheckpointNamesTest {
           new StartedReplicas(disk, UUID.randomUUID(), List.of(spec), _ -> BROKER)
               .start(List.of(1))
               .getFirst();
-      disk.powerCut(new Random(seed));
+      disk.powerCycle(new Random(seed));
 
       assertThat(started.endIndex()).as("seed %d", seed).isEqualTo(20);
       assertThat(new CheckpointStore(disk, directory, spec.id()).newest())

@@ -1,6 +1,6 @@
 package io.ottla.replication;
 
-import io.ottla.platform.concurrent.IoScheduler.Chore;
+import io.ottla.platform.concurrent.IoScheduler.IoTask;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.transport.BrokerLink;
@@ -25,7 +25,7 @@ public final class FakeLink implements BrokerLink {
   public final List<TermIndex> lost = new CopyOnWriteArrayList<>();
 
   /** Done when the broker is to force its vote. */
-  public volatile Chore onForceVote = () -> {};
+  public volatile IoTask onForceVote = () -> {};
 
   public FakeLink(int brokerId) {
     this.brokerId = brokerId;

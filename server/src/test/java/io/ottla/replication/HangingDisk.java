@@ -1,6 +1,6 @@
 package io.ottla.replication;
 
-import io.ottla.platform.concurrent.Uninterrupted;
+import io.ottla.platform.concurrent.Uninterruptibles;
 import io.ottla.platform.disk.Disk;
 import java.nio.file.Path;
 import java.util.List;
@@ -19,7 +19,7 @@ public final class HangingDisk implements AutoCloseable {
         (_, path) -> {
           CountDownLatch end = goesOn;
           if (hangsBelow.stream().anyMatch(path::startsWith)) {
-            Uninterrupted.await(end::await);
+            Uninterruptibles.await(end::await);
           }
         });
   }

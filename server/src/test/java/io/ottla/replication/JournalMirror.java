@@ -7,7 +7,7 @@ import static net.bytebuddy.matcher.ElementMatchers.takesArguments;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.Disk.OpenMode;
 import io.ottla.platform.disk.DiskFile;
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.replica.GroupReplica;
 import io.ottla.replication.transport.LinkRpc;
 import java.io.File;
@@ -69,7 +69,7 @@ public final class JournalMirror {
   private record Mirrored(Disk model, Witness witness) {}
 
   /** From now on what happens below {@code root} happens on {@code model}, too. */
-  public static synchronized void mirror(Path root, ForgetfulDisk model, Witness witness) {
+  public static synchronized void mirror(Path root, SimulatedDisk model, Witness witness) {
     if (!woven) {
       weave(ByteBuddyAgent.install());
       woven = true;

@@ -2,8 +2,8 @@ package io.ottla.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.platform.disk.ForgetfulDisk;
 import io.ottla.platform.disk.MirroredDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.StartedReplicas.Started;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -22,10 +22,10 @@ class JournalPowerCutTest {
 
   @TempDir Path data;
 
-  private final ForgetfulDisk model = new ForgetfulDisk();
+  private final SimulatedDisk model = new SimulatedDisk();
 
   /** The disk at the moment of each vote that counts, by term. */
-  private final Map<Long, ForgetfulDisk> atVote = new ConcurrentHashMap<>();
+  private final Map<Long, SimulatedDisk> atVote = new ConcurrentHashMap<>();
 
   /** Who got it. */
   private final Map<Long, String> elected = new ConcurrentHashMap<>();
@@ -47,7 +47,7 @@ class JournalPowerCutTest {
   }
 
   /** What a replica counted as forced, and the disk at that moment. */
-  private record Promise(Path journal, long index, ForgetfulDisk disk) {}
+  private record Promise(Path journal, long index, SimulatedDisk disk) {}
 
   private final Queue<Promise> promises = new ConcurrentLinkedQueue<>();
 
@@ -80,10 +80,10 @@ class JournalPowerCutTest {
         cluster.submitUntilApplied(1, i + "-" + "x".repeat(3_000));
         int leader = cluster.awaitLeader(1).brokerId();
         long index = cluster.brokers.get(leader).status(1).appliedIndex();
-        ForgetfulDisk acked = model.fork();
+        SimulatedDisk acked = model.fork();
         for (int cut = 0; cut < 5; cut++) {
-          ForgetfulDisk disk = acked.fork();
-          disk.powerCut(new Random(i * 100L + cut));
+          SimulatedDisk disk = acked.fork();
+          disk.powerCycle(new Random(i * 100L + cut));
           List<Started> left = restart(cluster, root, disk);
           assertThat(left).allSatisfy(each -> assertThat(each.loss()).isEmpty());
           assertThat(left.stream().filter(each -> each.endIndex() >= index).count())
@@ -105,8 +105,8 @@ class JournalPowerCutTest {
       }
       assertThat(promises).hasSizeGreaterThan(20);
       for (Promise promise : promises) {
-        ForgetfulDisk disk = promise.disk();
-        disk.powerCut(new Random(promise.index()));
+        SimulatedDisk disk = promise.disk();
+        disk.powerCycle(new Random(promise.index()));
         assertThat(restart(cluster, root, disk))
             .filteredOn(
                 each -> promise.journal().startsWith(cluster.brokerDirectory(each.broker())))
@@ -118,7 +118,7 @@ class JournalPowerCutTest {
     }
   }
 
-  private static List<Started> restart(TestCluster cluster, Path root, ForgetfulDisk disk)
+  private static List<Started> restart(TestCluster cluster, Path root, SimulatedDisk disk)
       throws IOException {
     return new StartedReplicas(
             disk,
@@ -135,8 +135,8 @@ class JournalPowerCutTest {
       cluster.awaitLeader(1);
       for (long term : elected.keySet()) {
         for (int cut = 0; cut < CUTS; cut++) {
-          ForgetfulDisk disk = atVote.get(term).fork();
-          disk.powerCut(new Random(cut));
+          SimulatedDisk disk = atVote.get(term).fork();
+          disk.powerCycle(new Random(cut));
           for (Started each : restart(cluster, root, disk)) {
             String own = cluster.network.peerId(each.broker()).toString();
             if (elected.get(term).contains(own)) {

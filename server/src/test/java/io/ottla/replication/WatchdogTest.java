@@ -27,7 +27,7 @@ class WatchdogTest {
   private Watchdog watchdog() {
     WatchedWork work = new WatchedWork("key", "work", () -> step, Watchdog.LOOKS, told::add);
     return new Watchdog(
-        1, Duration.ofHours(1), IdleTracker.CONSTANT, () -> List.of(work), () -> {});
+        1, Duration.ofHours(1), IdleTracker.ALWAYS_ACTIVE, () -> List.of(work), () -> {});
   }
 
   private static void look(Watchdog watchdog, int times) {

@@ -65,7 +65,7 @@ public record AuthorizationContext(Permissions rights, Action action) {
   public Optional<ServiceError> refusalOfGroup(String cluster, String group) {
     return coversGroup(cluster, group)
         ? Optional.empty()
-        : Optional.of(forbidden("in group " + ServiceError.repeated(group)).inField("group"));
+        : Optional.of(forbidden("in group " + ServiceError.abbreviate(group)).inField("group"));
   }
 
   /**
@@ -81,10 +81,10 @@ public record AuthorizationContext(Permissions rights, Action action) {
     }
     String place =
         "topic "
-            + ServiceError.repeated(topic)
+            + ServiceError.abbreviate(topic)
             + " of cluster "
             + cluster
-            + named.map(name -> " in group " + ServiceError.repeated(name)).orElse("");
+            + named.map(name -> " in group " + ServiceError.abbreviate(name)).orElse("");
     return Optional.of(forbidden(place).inField("topic"));
   }
 

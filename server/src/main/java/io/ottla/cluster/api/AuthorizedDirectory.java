@@ -15,7 +15,7 @@ public record AuthorizedDirectory(TopicDirectory all, AuthorizationContext permi
   public ServiceResult<ServingCluster> cluster(Optional<String> cluster) {
     Optional<ServiceError> forbidden = cluster.flatMap(permit::refusal);
     return forbidden.isPresent()
-        ? ServiceResult.refused(forbidden.get())
+        ? ServiceResult.rejected(forbidden.get())
         : all.cluster(meant(cluster)).then(found -> orRefused(found, permit.refusal(found.name())));
   }
 
@@ -25,7 +25,7 @@ public record AuthorizedDirectory(TopicDirectory all, AuthorizationContext permi
     Optional<ServiceError> forbidden =
         meant.flatMap(name -> permit.refusalOfTopic(name, topic, Optional.empty()));
     return forbidden.isPresent()
-        ? ServiceResult.refused(forbidden.get())
+        ? ServiceResult.rejected(forbidden.get())
         : all.topic(meant, topic)
             .then(
                 found ->
@@ -36,7 +36,7 @@ public record AuthorizedDirectory(TopicDirectory all, AuthorizationContext permi
 
   private static <T> ServiceResult<T> orRefused(T found, Optional<ServiceError> refusal) {
     return refusal
-        .<ServiceResult<T>>map(ServiceResult::refused)
+        .<ServiceResult<T>>map(ServiceResult::rejected)
         .orElseGet(() -> ServiceResult.ok(found));
   }
 

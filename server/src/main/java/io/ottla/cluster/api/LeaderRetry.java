@@ -100,8 +100,8 @@ public final class LeaderRetry {
   }
 
   private static boolean isRefused(ServiceResult<?> answer, ErrorCode code) {
-    return answer instanceof ServiceResult.Refused<?>(ServiceError refusal)
+    return answer instanceof ServiceResult.Rejected<?>(ServiceError refusal)
         && refusal.code() == code
-        && !refusal.isOfOtherNode();
+        && !refusal.requiresForwarding();
   }
 }

@@ -35,7 +35,7 @@ public interface TopicDirectory {
 
   /** Notes each change of the clusters, so that timers which follow them can sleep otherwise. */
   default IdleTracker activity() {
-    return IdleTracker.CONSTANT;
+    return IdleTracker.ALWAYS_ACTIVE;
   }
 
   /**
@@ -68,7 +68,7 @@ public interface TopicDirectory {
             found ->
                 permit()
                     .refusalOfTopic(found.cluster().name(), topic, group)
-                    .<ServiceResult<TopicRef>>map(ServiceResult::refused)
+                    .<ServiceResult<TopicRef>>map(ServiceResult::rejected)
                     .orElseGet(() -> ServiceResult.ok(found)));
   }
 

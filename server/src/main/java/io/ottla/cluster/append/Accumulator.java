@@ -77,7 +77,7 @@ public final class Accumulator implements AutoCloseable {
   private Accumulator(ReplicationGroup group, AccumulatorLimits limits) {
     this.group = group;
     this.limits = limits;
-    this.loop = Loop.on(Thread.ofVirtual(), "accumulator-" + group.number(), this::turn);
+    this.loop = Loop.create(Thread.ofVirtual(), "accumulator-" + group.number(), this::turn);
     this.queue = new AppendQueue(limits, loop::unpark);
     this.deadlines = new DeadlineTimer("append-deadlines-" + group.number(), queue::unsettled);
   }
@@ -466,8 +466,8 @@ public final class Accumulator implements AutoCloseable {
     /** Creates empty histograms. */
     RoundHistograms() {
       this(
-          Histogram.growing(1, 4, 7),
-          Histogram.growing(256, 4, 8),
+          Histogram.exponential(1, 4, 7),
+          Histogram.exponential(256, 4, 8),
           Histogram.ofNanos(),
           Histogram.ofNanos());
     }

@@ -37,7 +37,7 @@ final class DeadlineTimer {
    */
   DeadlineTimer(String name, Supplier<List<PendingItem>> waiting) {
     this.waiting = waiting;
-    this.loop = Loop.on(Thread.ofVirtual(), name, this::look);
+    this.loop = Loop.create(Thread.ofVirtual(), name, this::look);
   }
 
   void start() {

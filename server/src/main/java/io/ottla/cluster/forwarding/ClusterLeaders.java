@@ -96,7 +96,7 @@ public final class ClusterLeaders implements AutoCloseable {
     endings.add(groups.getFirst().serve(feed));
     dataGroups.forEach(group -> endings.add(group.serve()));
     hear(statuses);
-    Loop.on(
+    Loop.create(
             Thread.ofVirtual(),
             "metadata-feed-" + cluster.name(),
             () -> {

@@ -88,7 +88,7 @@ final class RemotePartitionReader implements PartitionReader {
 
   /** Returns whether the summaries have all that was acked before this {@link System#nanoTime}. */
   boolean proves(long sinceNanos, boolean waits) {
-    boolean isProven = waits ? proof.await(sinceNanos) : proof.hasOrBegins(sinceNanos);
+    boolean isProven = waits ? proof.await(sinceNanos) : proof.isConfirmedOrStart(sinceNanos);
     watch();
     return isProven;
   }

@@ -65,7 +65,7 @@ public final class Reconciler implements AutoCloseable {
   Reconciler(ServingCluster cluster, IdleTracker activity) {
     this.nudge = new WakeupSignal(activity);
     this.cluster = cluster;
-    this.loop = Loop.on(Thread.ofVirtual(), "reconciler-" + cluster.name(), this::turn);
+    this.loop = Loop.create(Thread.ofVirtual(), "reconciler-" + cluster.name(), this::turn);
   }
 
   void start() {
@@ -74,7 +74,7 @@ public final class Reconciler implements AutoCloseable {
 
   /** Asks for another pass soon, since something changed. Never blocks. */
   public void nudge() {
-    nudge.give();
+    nudge.signal();
   }
 
   /** Returns the number of completed passes. */
@@ -337,6 +337,6 @@ public final class Reconciler implements AutoCloseable {
       closed = true;
       monitor.notifyAll();
     }
-    nudge.give();
+    nudge.signal();
   }
 }

@@ -97,7 +97,7 @@ public final class Scrubber implements AutoCloseable {
     retryKnown();
     if (busy.getAsBoolean() && passedOver < STEPS_UNDER_LOAD) {
       passedOver++;
-      reading.note();
+      reading.markActive();
       return;
     }
     passedOver = 0;
@@ -108,7 +108,7 @@ public final class Scrubber implements AutoCloseable {
       available -= bytes;
     }
     if (!toDo.isEmpty()) {
-      reading.note();
+      reading.markActive();
     }
   }
 

@@ -47,7 +47,7 @@ public final class ControllerQuorum {
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private final NodeConfig config;
   private final NodeRpc calls;
-  private final WakeupSignal nudge = new WakeupSignal(IdleTracker.CONSTANT);
+  private final WakeupSignal nudge = new WakeupSignal(IdleTracker.ALWAYS_ACTIVE);
   private final DeploymentGroup group;
   private final DeploymentViewCache agreed;
   private final NodeLinks links;
@@ -72,8 +72,9 @@ public final class ControllerQuorum {
     this.publishStatus = publishStatus;
     this.config = config;
     this.calls = calls;
-    this.group = new DeploymentGroup(members.file(), nudge::give);
-    this.agreed = new DeploymentViewCache(files, members.deploymentId(), group, peers, nudge::give);
+    this.group = new DeploymentGroup(members.file(), nudge::signal);
+    this.agreed =
+        new DeploymentViewCache(files, members.deploymentId(), group, peers, nudge::signal);
     this.links = members.connect(group.network());
   }
 
@@ -82,7 +83,7 @@ public final class ControllerQuorum {
     startVote();
     calls.register(SubmitRequest.class, this::submitForAnother);
     ended = new CountDownLatch(1);
-    Loop.on(Thread.ofPlatform().daemon(), "agreed-view", this::turn).start();
+    Loop.create(Thread.ofPlatform().daemon(), "agreed-view", this::turn).start();
   }
 
   /** Calls the listener after each change of the leading node or of the clusters. */
@@ -117,7 +118,7 @@ public final class ControllerQuorum {
   /** Looks at once if another node knows more. */
   void heard(Map<Integer, NodeStatus> words) {
     if (words.values().stream().anyMatch(word -> !agreed.has(word.view().index()))) {
-      nudge.give();
+      nudge.signal();
     }
   }
 
@@ -314,7 +315,7 @@ public final class ControllerQuorum {
   /** Returns when no file is written any more. */
   void close() throws IOException {
     closed = true;
-    nudge.give();
+    nudge.signal();
     group.close();
     try {
       ended.await();

@@ -105,12 +105,12 @@ final class NodeStatusPoller implements AutoCloseable {
   /** Has all nodes ask this one at once, since its word has changed. Never blocks. */
   void tell() {
     told.incrementAndGet();
-    asked.values().forEach(WakeupSignal::give);
+    asked.values().forEach(WakeupSignal::signal);
   }
 
   /** Asks at this address at once. */
   void askNow(String address) {
-    Optional.ofNullable(asked.get(address)).ifPresent(WakeupSignal::give);
+    Optional.ofNullable(asked.get(address)).ifPresent(WakeupSignal::signal);
   }
 
   /** Calls the listener after each answer. It must not block. */
@@ -156,7 +156,7 @@ final class NodeStatusPoller implements AutoCloseable {
 
   private void watch(String address) {
     if (!asked.containsKey(address)
-        && asked.putIfAbsent(address, new WakeupSignal(IdleTracker.CONSTANT)) == null) {
+        && asked.putIfAbsent(address, new WakeupSignal(IdleTracker.ALWAYS_ACTIVE)) == null) {
       Thread.ofVirtual().name("node-watch-" + address).start(() -> ask(address));
     }
   }

@@ -116,7 +116,7 @@ public final class Nodes implements AutoCloseable {
       }
       SingleNodeMigration.finish(config, nodes.members.file());
       nodes.startAgreement();
-      Loop.on(Thread.ofVirtual(), "node-witness", nodes.members::trackIncarnations).start();
+      Loop.create(Thread.ofVirtual(), "node-witness", nodes.members::trackIncarnations).start();
       nodes.awaitClocks();
       QuorumStatus.requireReadable(nodes.members.words().values());
       return nodes;

@@ -57,12 +57,12 @@ public final class ReassignmentRunner implements AutoCloseable {
   public void start() {
     loops.getFirst().step();
     loops.forEach(
-        loop -> Loop.on(Thread.ofPlatform().daemon(), "moves-" + name, loop::turn).start());
+        loop -> Loop.create(Thread.ofPlatform().daemon(), "moves-" + name, loop::turn).start());
   }
 
   /** Says that the topology may have changed. Never blocks. */
   public void nudge() {
-    loops.forEach(loop -> loop.nudge.give());
+    loops.forEach(loop -> loop.nudge.signal());
   }
 
   /** Returns how far the copies to this node are, by move. */
@@ -75,7 +75,7 @@ public final class ReassignmentRunner implements AutoCloseable {
   }
 
   private final class MoveLoop {
-    private final WakeupSignal nudge = new WakeupSignal(IdleTracker.CONSTANT);
+    private final WakeupSignal nudge = new WakeupSignal(IdleTracker.ALWAYS_ACTIVE);
     private final MoveStep step;
     private final Function<AgreedHomes, List<Reassignment>> hindered;
 

@@ -41,7 +41,7 @@ final class TransferManifest {
       }
     } else {
       long stamp =
-          disk.modified(path)
+          disk.lastModified(path)
               .filter(Instant.now().minus(SETTLED)::isAfter)
               .map(Instant::toEpochMilli)
               .orElse(0L);

@@ -1,7 +1,7 @@
 package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.directory.space.Shortage;
-import io.ottla.platform.disk.Exhaustion;
+import io.ottla.platform.disk.ResourceExhaustion;
 import io.ottla.replication.api.LostElectionException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -25,7 +25,8 @@ public record BrokerFailure(Optional<Shortage> waitsFor, String reason) {
    *     not conclusive, for example because its message is not in English
    */
   static BrokerFailure of(String reason, @Nullable Throwable cause, Optional<Shortage> shortOf) {
-    Optional<Exhaustion> said = cause == null ? Optional.empty() : Exhaustion.of(cause);
+    Optional<ResourceExhaustion> said =
+        cause == null ? Optional.empty() : ResourceExhaustion.of(cause);
     if (said.isPresent()) {
       return waiting(
           switch (said.get()) {
@@ -37,7 +38,8 @@ public record BrokerFailure(Optional<Shortage> waitsFor, String reason) {
     if (cause instanceof LostElectionException) {
       return waiting(shortOf.orElse(Shortage.SPACE), reason);
     }
-    boolean mayBeShort = cause == null || (isOfDisk(cause) && !Exhaustion.isOfForce(cause));
+    boolean mayBeShort =
+        cause == null || (isOfDisk(cause) && !ResourceExhaustion.isFsyncFailure(cause));
     return new BrokerFailure(mayBeShort ? shortOf : Optional.empty(), reason);
   }
 

@@ -80,7 +80,7 @@ final class BrokerMonitor implements AutoCloseable {
           .tend(space.of(broker.id()), runs);
     }
     if (isSomethingDue() && queued.compareAndSet(false, true)) {
-      activity.note();
+      activity.markActive();
       try {
         lifeCycle.execute(this::tend);
       } catch (RejectedExecutionException e) {

@@ -43,12 +43,12 @@ final class CatalogWriter implements AutoCloseable {
   }
 
   void start() {
-    Loop.on(Thread.ofPlatform().daemon(), "catalog-" + clusterName, this::turn).start();
+    Loop.create(Thread.ofPlatform().daemon(), "catalog-" + clusterName, this::turn).start();
   }
 
   /** Reports a change of the data that the catalog shows. Never blocks. */
   void nudge() {
-    nudge.give();
+    nudge.signal();
   }
 
   private boolean turn() throws InterruptedException {

@@ -43,7 +43,7 @@ final class ClientMemory implements GroupMemoryLimit {
 
   ClientMemory(MemoryBudget budget) {
     this.budget = budget;
-    this.producerMemory = new ProducerMemory(() -> budget.producerBytesBeside(brokers()));
+    this.producerMemory = new ProducerMemory(() -> budget.producerBytesFor(brokers()));
   }
 
   /** Returns the memory of the producer state of all partitions. */
@@ -71,7 +71,7 @@ final class ClientMemory implements GroupMemoryLimit {
               "this process has memory for %d brokers; with this cluster there would be %d"
                   .formatted(budget.brokers(), all)));
     }
-    return producerMemory.isFullWith(budget.producerBytesBeside(all))
+    return producerMemory.isFullWith(budget.producerBytesFor(all))
         ? Optional.of(
             ServiceError.of(
                 ErrorCode.TOO_MANY_CLUSTERS,
@@ -91,7 +91,7 @@ final class ClientMemory implements GroupMemoryLimit {
     try {
       Optional<ServiceError> refusal =
           replicas > 0 ? refusal(cluster, growth, underWay) : refusal(command);
-      return refusal.isPresent() ? ServiceResult.refused(refusal.get()) : submit.get();
+      return refusal.isPresent() ? ServiceResult.rejected(refusal.get()) : submit.get();
     } finally {
       replicasUnderWay.addAndGet(-replicas);
     }

@@ -243,7 +243,7 @@ public final class Cluster implements ServingCluster {
   }
 
   private void changed() {
-    context.activity().note();
+    context.activity().markActive();
     upkeep.reconciler().nudge();
     catalogWriter.nudge();
     waiters.wakeAll();
@@ -410,7 +410,7 @@ public final class Cluster implements ServingCluster {
   @Override
   public ServiceResult<MetadataResult> submit(MetadataCommand command, Duration timeout) {
     if (recovery.isPending()) {
-      return ServiceResult.refused(ErrorCode.NOT_READY, recovering());
+      return ServiceResult.rejected(ErrorCode.NOT_READY, recovering());
     }
     return context
         .clientMemory()

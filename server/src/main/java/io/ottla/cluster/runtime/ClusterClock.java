@@ -68,8 +68,8 @@ final class ClusterClock implements AutoCloseable {
 
   private void complain() {
     long nowNanos = System.nanoTime();
-    Duration ahead = clock.wallAhead();
-    Duration notBelieved = clock.notBelieved();
+    Duration ahead = clock.wallClockSkew();
+    Duration notBelieved = clock.untrustedTime();
     boolean isFar = ahead.abs().compareTo(MUCH) > 0 || notBelieved.compareTo(MUCH) > 0;
     if (isFar && nowNanos - complainedNanos >= COMPLAIN_EVERY.toNanos()) {
       complainedNanos = nowNanos;

@@ -70,7 +70,7 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> notServed) {
             ServiceError.of(
                     ErrorCode.LOG_DIRECTORY_IN_USE,
                     "log_directory "
-                        + ServiceError.repeated(wanted)
+                        + ServiceError.abbreviate(wanted)
                         + " is or overlaps that of a cluster that is not served: "
                         + other.reason())
                 .inField("log_directory"));
@@ -82,7 +82,7 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> notServed) {
             ServiceError.of(
                     ErrorCode.LOG_DIRECTORY_IN_USE,
                     "log_directory "
-                        + ServiceError.repeated(wanted)
+                        + ServiceError.abbreviate(wanted)
                         + " is or overlaps that of cluster "
                         + cluster.name())
                 .inField("log_directory"));
@@ -99,9 +99,9 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> notServed) {
   }
 
   static <T> ServiceResult<T> notFound(String name) {
-    return ServiceResult.refused(
+    return ServiceResult.rejected(
         ServiceError.of(
-                ErrorCode.CLUSTER_NOT_FOUND, "there is no cluster " + ServiceError.repeated(name))
+                ErrorCode.CLUSTER_NOT_FOUND, "there is no cluster " + ServiceError.abbreviate(name))
             .inField("cluster"));
   }
 
@@ -112,7 +112,7 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> notServed) {
     }
     List<OfflineCluster> damaged = damaged();
     if (clusters.isEmpty() && damaged.isEmpty()) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ErrorCode.CLUSTER_NOT_FOUND,
           "there is no cluster yet: POST /topic or POST /cluster creates one");
     }
@@ -125,7 +125,7 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> notServed) {
     }
     return damaged.isEmpty()
         ? ServiceResult.ok(clusters.getFirst())
-        : ServiceResult.refused(notServedRefusal(damaged.getFirst()));
+        : ServiceResult.rejected(notServedRefusal(damaged.getFirst()));
   }
 
   /** Returns the damaged clusters. A client that names no cluster may mean one of them. */
@@ -137,12 +137,12 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> notServed) {
 
   private <T> ServiceResult<T> whyNot(String name) {
     return findNotServed(name)
-        .map(cluster -> ServiceResult.<T>refused(notServedRefusal(cluster)))
+        .map(cluster -> ServiceResult.<T>rejected(notServedRefusal(cluster)))
         .orElseGet(() -> notFound(name));
   }
 
   private static <T> ServiceResult<T> clusterRequired(List<String> candidates, String detail) {
-    return ServiceResult.refused(
+    return ServiceResult.rejected(
         ServiceError.of(ErrorCode.CLUSTER_REQUIRED, detail)
             .inField("cluster")
             .with(new ErrorDetail.Candidates(candidates)));
@@ -175,7 +175,7 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> notServed) {
       }
     }
     if (having.size() == 1 && !unsure.isEmpty()) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ErrorCode.NOT_READY,
           "cluster "
               + unsure.getFirst().name()
@@ -197,7 +197,7 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> notServed) {
           "several clusters have a topic " + name + ": name one");
     }
     if (!unsure.isEmpty()) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ErrorCode.NOT_READY,
           "cluster "
               + unsure.getFirst().name()
@@ -207,15 +207,15 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> notServed) {
     // it.
     return damaged.isEmpty()
         ? noTopic(name)
-        : ServiceResult.refused(notServedRefusal(damaged.getFirst()));
+        : ServiceResult.rejected(notServedRefusal(damaged.getFirst()));
   }
 
   private static <T> ServiceResult<T> noTopic(String name) {
-    return ServiceResult.refused(
+    return ServiceResult.rejected(
         ServiceError.of(
                 ErrorCode.TOPIC_NOT_FOUND,
                 "there is no topic "
-                    + ServiceError.repeated(name)
+                    + ServiceError.abbreviate(name)
                     + "; topics are created with POST /topic")
             .inField("topic"));
   }

@@ -304,7 +304,7 @@ final class ClusterProvisioner {
   ServiceResult<Cluster> create(Deployment.WantedCluster wanted, int kafkaPort) throws IOException {
     Optional<ServiceError> refusal = refusalOfDirectory(wanted.logDirectory());
     if (refusal.isPresent()) {
-      return ServiceResult.refused(refusal.get());
+      return ServiceResult.rejected(refusal.get());
     }
     for (Path directory : directories.clusterDirectories(wanted.logDirectory())) {
       disk.deleteTree(directory);
@@ -317,7 +317,7 @@ final class ClusterProvisioner {
       if (notFormed.isPresent()) {
         cluster.close();
         remove(identity.logDirectory());
-        return ServiceResult.refused(notFormed.get());
+        return ServiceResult.rejected(notFormed.get());
       }
     } catch (IOException e) {
       cluster.close();

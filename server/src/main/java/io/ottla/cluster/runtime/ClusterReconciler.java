@@ -56,7 +56,7 @@ final class ClusterReconciler implements ClusterRegistry {
   private final Nodes nodes;
   private final ClusterProvisioner formation;
   private final Deployment deployment;
-  private final WakeupSignal nudge = new WakeupSignal(IdleTracker.CONSTANT);
+  private final WakeupSignal nudge = new WakeupSignal(IdleTracker.ALWAYS_ACTIVE);
   private volatile boolean closed;
   private volatile NodeCapacity room = NodeCapacity.UNKNOWN;
   private final RecurringTask measuring =
@@ -97,7 +97,7 @@ final class ClusterReconciler implements ClusterRegistry {
         .quorum()
         .onChange(
             () -> {
-              nudge.give();
+              nudge.signal();
               deployment.all().forEach(cluster -> modeOf(cluster).brokers().moves().nudge());
             });
     measure();
@@ -115,7 +115,7 @@ final class ClusterReconciler implements ClusterRegistry {
                     .map(cluster -> cluster.places().heldHere(topicId))
                     .orElse(List.of()),
             this::replica);
-    Loop.on(Thread.ofVirtual(), "spread-clusters", this::turn).start();
+    Loop.create(Thread.ofVirtual(), "spread-clusters", this::turn).start();
   }
 
   private boolean turn() throws InterruptedException {
@@ -208,11 +208,11 @@ final class ClusterReconciler implements ClusterRegistry {
       throws IOException {
     Optional<ServiceError> taken = formation.refusalOfDirectory(wanted.logDirectory());
     if (taken.isPresent()) {
-      return ServiceResult.refused(taken.get());
+      return ServiceResult.rejected(taken.get());
     }
     Optional<List<Integer>> homes = nodes.controller().place(wanted.brokers());
     if (homes.isEmpty()) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ErrorCode.TOO_MANY_CLUSTERS,
           "the nodes have no memory for %d more brokers: add nodes, or give them more with --memory"
               .formatted(wanted.brokers()));
@@ -229,7 +229,7 @@ final class ClusterReconciler implements ClusterRegistry {
       nodes.others().askAll(new FollowClusters());
       return ServiceResult.ok(here.get());
     }
-    return ServiceResult.refused(
+    return ServiceResult.rejected(
         ErrorCode.NOT_READY,
         "cluster %s is created, but not ready yet: GET /health/ready says what it waits for"
             .formatted(identity.name()));
@@ -275,14 +275,14 @@ final class ClusterReconciler implements ClusterRegistry {
       submission.run();
       return ServiceResult.ok(Done.DONE);
     } catch (CommandRefusedException e) { // only a creation is ever refused
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ServiceError.of(ErrorCode.CLUSTER_EXISTS, e.getMessage()).inField("name"));
     } catch (IOException e) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ErrorCode.NOT_COMMITTED, "the change may or may not have been made: " + e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return ServiceResult.refused(ErrorCode.NOT_READY, "the server is stopping");
+      return ServiceResult.rejected(ErrorCode.NOT_READY, "the server is stopping");
     }
   }
 
@@ -407,6 +407,6 @@ final class ClusterReconciler implements ClusterRegistry {
     closed = true;
     measuring.close();
     holding.close();
-    nudge.give();
+    nudge.signal();
   }
 }

@@ -198,7 +198,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
     if (cluster.homes().kafkaPort() != kafkaPort) {
       cluster.homes().listenOn(kafkaPort);
       cluster.places().ports().choose(kafkaPort);
-      activity().note();
+      activity().markActive();
     }
   }
 
@@ -221,7 +221,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
               .or(() -> config.reserve().refusal(config.disk(), config.dataDirectories()))
               .or(() -> wanted.kafkaPort().stream().boxed().findAny().flatMap(ports::refusalOf));
       if (refusal.isPresent()) {
-        return ServiceResult.refused(refusal.get());
+        return ServiceResult.rejected(refusal.get());
       }
       int kafkaPort = wanted.kafkaPort().orElseGet(ports::unasked);
       return registry.create(wanted, kafkaPort);
@@ -255,7 +255,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
     List<Cluster> more = new ArrayList<>(clusters);
     more.add(cluster);
     clusters = sorted(more);
-    activity().note();
+    activity().markActive();
   }
 
   /** Runs a step while no cluster is created or deleted otherwise. */
@@ -338,11 +338,11 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
         Optional<ServiceError> refusal =
             mode.portChoice(list(), name, cluster.brokers().size()).refusalOf(wanted);
         if (refusal.isPresent()) {
-          return ServiceResult.refused(refusal.get());
+          return ServiceResult.rejected(refusal.get());
         }
         if (registry.listenOn(cluster, wanted)
-            instanceof ServiceResult.Refused<?>(ServiceError why)) {
-          return ServiceResult.refused(why);
+            instanceof ServiceResult.Rejected<?>(ServiceError why)) {
+          return ServiceResult.rejected(why);
         }
         listenOn(cluster, wanted);
       }
@@ -358,7 +358,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
     oneFormationAtATime.lock();
     try {
       Optional<ServiceResult<Done>> agreed = registry.delete(name);
-      if (agreed.orElse(null) instanceof ServiceResult.Refused<Done> refused) {
+      if (agreed.orElse(null) instanceof ServiceResult.Rejected<Done> refused) {
         return refused;
       }
       Optional<Cluster> cluster = find(name);
@@ -382,7 +382,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
   void deleteShown(Cluster cluster) throws IOException {
     List<Cluster> before = clusters;
     clusters = before.stream().filter(other -> other != cluster).toList();
-    activity().note();
+    activity().markActive();
     try {
       formation.delete(cluster);
     } catch (IOException e) {
@@ -409,7 +409,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
       return ClusterList.notFound(name);
     }
     if (left.get().state() != OfflineCluster.NotServedState.DELETING) {
-      return ServiceResult.refused(ClusterList.notServedRefusal(left.get()));
+      return ServiceResult.rejected(ClusterList.notServedRefusal(left.get()));
     }
     formation.remove(left.get().logDirectory());
     notServed =
@@ -456,12 +456,12 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
   /** Says that something is not found only if this node lacks no cluster that might have it. */
   private <T> ServiceResult<T> certain(Optional<String> cluster, Supplier<ServiceResult<T>> find) {
     ServiceResult<T> found = find.get();
-    if (found instanceof ServiceResult.Refused<T>(ServiceError refusal)
+    if (found instanceof ServiceResult.Rejected<T>(ServiceError refusal)
         && (refusal.code() == ErrorCode.CLUSTER_NOT_FOUND
             || refusal.code() == ErrorCode.TOPIC_NOT_FOUND)) {
       return provesClusters(cluster)
           ? find.get()
-          : ServiceResult.refused(
+          : ServiceResult.rejected(
               ErrorCode.NOT_READY, "this node cannot say now which clusters there are");
     }
     return found;

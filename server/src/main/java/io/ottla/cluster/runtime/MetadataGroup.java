@@ -104,7 +104,8 @@ final class MetadataGroup {
             case ReplicationGroup.RoundOutcome.Applied applied -> {
               MetadataResult result = (MetadataResult) applied.result();
               return result instanceof MetadataResult.NotInitialized
-                  ? ServiceResult.refused(ErrorCode.NOT_READY, "the cluster is still being created")
+                  ? ServiceResult.rejected(
+                      ErrorCode.NOT_READY, "the cluster is still being created")
                   : ServiceResult.ok(result);
             }
             case ReplicationGroup.RoundOutcome.NotAppended notAppended ->
@@ -155,10 +156,10 @@ final class MetadataGroup {
   private static ServiceResult<MetadataResult> refused(boolean perhapsMade, String reason) {
     LOG.warn("metadata command not committed: reason={}", reason);
     return perhapsMade
-        ? ServiceResult.refused(
+        ? ServiceResult.rejected(
             ErrorCode.NOT_COMMITTED,
             "the change may or may not have been made: it was not committed in time")
-        : ServiceResult.refused(
+        : ServiceResult.rejected(
             ErrorCode.NO_LEADER, "the metadata group has no leader; nothing was changed");
   }
 

@@ -234,10 +234,10 @@ final class MultiNodeCluster implements ClusterMode {
             () ->
                 cluster.provesView()
                     ? ServiceResult.ok(result)
-                    : ServiceResult.refused(ErrorCode.NO_LEADER, ""));
+                    : ServiceResult.rejected(ErrorCode.NO_LEADER, ""));
     return shown instanceof ServiceResult.Ok
         ? shown
-        : ServiceResult.refused(
+        : ServiceResult.rejected(
             ErrorCode.NOT_COMMITTED, "the change was made, but this node has not heard of it");
   }
 

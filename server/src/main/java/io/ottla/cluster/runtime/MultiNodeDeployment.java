@@ -41,7 +41,7 @@ final class MultiNodeDeployment implements DeploymentMode {
 
   @Override
   public IdleTracker newIdleTracker() {
-    return IdleTracker.CONSTANT;
+    return IdleTracker.ALWAYS_ACTIVE;
   }
 
   @Override

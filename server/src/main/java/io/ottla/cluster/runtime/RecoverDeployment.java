@@ -99,14 +99,14 @@ public final class RecoverDeployment implements AutoCloseable {
   public ServiceResult<List<String>> adopt(
       String logDirectory, int brokerId, Path directory, boolean execute) throws IOException {
     if (!(files.read(logDirectory) instanceof ClusterCopies.Whole(ClusterFile file))) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ErrorCode.CLUSTER_NOT_FOUND, "there is no whole cluster in " + logDirectory);
     }
     DirectoryAdoption adoption = adoption(file);
     Path real = directory.toRealPath();
     Optional<String> objection = adoption.objection(brokerId, real);
     if (objection.isPresent()) {
-      return ServiceResult.refused(ErrorCode.BROKER_FAILED, objection.get());
+      return ServiceResult.rejected(ErrorCode.BROKER_FAILED, objection.get());
     }
     List<String> lines = new ArrayList<>();
     lines.add(real + " becomes the directory of broker " + brokerId + ".");
@@ -142,7 +142,7 @@ public final class RecoverDeployment implements AutoCloseable {
       return notAlone();
     }
     if (group < 0 || group >= ClusterLayout.groups(found.get().identity()).size()) {
-      return ServiceResult.refused(ErrorCode.BROKER_FAILED, "there is no group " + group);
+      return ServiceResult.rejected(ErrorCode.BROKER_FAILED, "there is no group " + group);
     }
     return recoverOne(found.get(), group, from, execute).then(lines -> ended(lines, execute));
   }
@@ -178,7 +178,7 @@ public final class RecoverDeployment implements AutoCloseable {
     for (GroupSpec group : groupsAround(found.get().identity(), from)) {
       switch (recoverIfNeeded(cluster, group.number(), from, execute)) {
         case ServiceResult.Ok<List<String>>(List<String> done) -> lines.addAll(done);
-        case ServiceResult.Refused<List<String>>(ServiceError refusal) -> {
+        case ServiceResult.Rejected<List<String>>(ServiceError refusal) -> {
           allCan = false;
           lines.addAll(refusal.detail().lines().toList());
           lines.add("  It is left as it is.");
@@ -187,7 +187,7 @@ public final class RecoverDeployment implements AutoCloseable {
     }
     return allCan
         ? ended(lines, execute)
-        : ServiceResult.refused(
+        : ServiceResult.rejected(
             ErrorCode.BROKER_FAILED, "not all groups\n" + String.join("\n", lines));
   }
 
@@ -202,7 +202,7 @@ public final class RecoverDeployment implements AutoCloseable {
     NodeFiles nodeFiles = new NodeFiles(disk, first);
     Optional<NodeFile> node = nodeFiles.read().filter(NodeFile::hasDeployment);
     if (node.isEmpty()) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ErrorCode.BROKER_FAILED, first + " does not belong to one of several nodes");
     }
     List<String> lines = new ArrayList<>();
@@ -258,7 +258,7 @@ public final class RecoverDeployment implements AutoCloseable {
     Optional<String> objection = recovery.objection(from);
     if (objection.isPresent()) {
       lines.add(objection.get());
-      return ServiceResult.refused(ErrorCode.BROKER_FAILED, String.join("\n", lines));
+      return ServiceResult.rejected(ErrorCode.BROKER_FAILED, String.join("\n", lines));
     }
     lines.addAll(
         recovery.isBegun(from)
@@ -302,14 +302,14 @@ public final class RecoverDeployment implements AutoCloseable {
 
   /** The replicas of the other nodes would stay as they are, and differ from the recovered ones. */
   private static ServiceResult<List<String>> notAlone() {
-    return ServiceResult.refused(
+    return ServiceResult.rejected(
         ErrorCode.BROKER_FAILED,
         "these directories belong to one of several nodes, and a recovery cannot reach the others:"
             + " if they are lost for good, --standalone has to come first");
   }
 
   private static ServiceResult<List<String>> noCluster(String cluster) {
-    return ServiceResult.refused(
+    return ServiceResult.rejected(
         ErrorCode.CLUSTER_NOT_FOUND, "there is no whole cluster " + cluster);
   }
 

@@ -124,7 +124,7 @@ public final class EventJson {
     boolean certainlyNot = refusal.appended().equals(Optional.of(Appended.NO));
     out.raw("{\"error\":{\"code\":\"").raw(Problem.nameOf(refusal.code()));
     out.raw(refusal.code().retriable() ? "\",\"retriable\":true" : "\",\"retriable\":false");
-    for (ErrorDetail fact : refusal.facts()) {
+    for (ErrorDetail fact : refusal.attributes()) {
       if (fact instanceof ErrorDetail.Id(String id)) {
         out.raw(",\"id\":").string(id);
       }

@@ -335,7 +335,7 @@ final class EventParser {
             throw InvalidJsonException.field(
                 name,
                 "Unknown field \""
-                    + ServiceError.repeated(field)
+                    + ServiceError.abbreviate(field)
                     + "\" in a header of \"header_list\".");
       }
     }

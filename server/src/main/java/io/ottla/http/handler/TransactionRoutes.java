@@ -93,7 +93,10 @@ public final class TransactionRoutes {
   private Reply post(Request request)
       throws InvalidJsonException, ProblemException, InterruptedException {
     if (request.bodyLengthBytes() > FREE_BYTES
-        && !request.memory().request().take((long) COPIES * request.bodyLengthBytes(), PATIENCE)) {
+        && !request
+            .memory()
+            .request()
+            .reserve((long) COPIES * request.bodyLengthBytes(), PATIENCE)) {
       throw ProblemException.overloaded().notAppended();
     }
     Fields fields = request.fields(FIELDS);
@@ -106,7 +109,7 @@ public final class TransactionRoutes {
     CommittedTransaction done =
         switch (run(request.rights(), fields, wanted)) {
           case ServiceResult.Ok<CommittedTransaction>(var committed) -> committed;
-          case ServiceResult.Refused<CommittedTransaction>(ServiceError refusal) ->
+          case ServiceResult.Rejected<CommittedTransaction>(ServiceError refusal) ->
               throw new ProblemException(
                   Problem.of(refusal.mayHaveAppended() ? refusal : refusal.notAppended()));
         };

@@ -97,7 +97,7 @@ public final class JsonTree {
     while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       String name = parser.currentName();
       if (members.containsKey(name)) {
-        throw InvalidJsonException.twice(list + "[" + index + "]." + ServiceError.repeated(name));
+        throw InvalidJsonException.twice(list + "[" + index + "]." + ServiceError.abbreviate(name));
       }
       parser.nextToken();
       members.put(name, scalar());

@@ -83,7 +83,7 @@ public final class KeyPointer {
       throw InvalidJsonException.field(
           "key",
           "There is nothing at "
-              + ServiceError.repeated(text)
+              + ServiceError.abbreviate(text)
               + " in this value; with key_missing=null it has no key then.");
     }
     byte first = bytes[at];
@@ -105,7 +105,7 @@ public final class KeyPointer {
     throw InvalidJsonException.field(
         "key",
         "What stands at "
-            + ServiceError.repeated(text)
+            + ServiceError.abbreviate(text)
             + " in this value is neither a string nor a number; with key_missing=null it has"
             + " no key then.");
   }

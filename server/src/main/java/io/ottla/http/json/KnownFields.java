@@ -61,7 +61,7 @@ public final class KnownFields {
    *     name
    */
   public InvalidJsonException unknown(String path, String name) {
-    String shown = path + ServiceError.repeated(name);
+    String shown = path + ServiceError.abbreviate(name);
     String needs = elsewhere.get(name);
     if (needs != null) {
       return InvalidJsonException.field(shown, "\"" + shown + "\" " + needs + ".");

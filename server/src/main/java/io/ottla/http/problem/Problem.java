@@ -52,7 +52,7 @@ public record Problem(
   /** Returns the problem for the refusal of a use case. */
   public static Problem of(ServiceError refusal) {
     Map<String, Object> members = new LinkedHashMap<>();
-    refusal.facts().forEach(fact -> add(members, fact));
+    refusal.attributes().forEach(fact -> add(members, fact));
     return new Problem(
         statusOf(refusal.code()),
         nameOf(refusal.code()),
@@ -70,7 +70,7 @@ public record Problem(
   /** Adds the fact as a member. A new fact does not compile until it has a name. */
   private static void add(Map<String, Object> members, ErrorDetail fact) {
     switch (fact) {
-      case ErrorDetail.OfOtherNode other -> members.put(OTHER_NODE, other);
+      case ErrorDetail.ForwardToNode other -> members.put(OTHER_NODE, other);
       case ErrorDetail.Field(String name) -> members.put("field", name);
       case ErrorDetail.Index(int index) -> members.put("index", index);
       case ErrorDetail.Id(String id) -> members.put("id", id);
@@ -139,8 +139,8 @@ public record Problem(
   }
 
   /** Returns the node that must answer in place of this problem. */
-  public Optional<ErrorDetail.OfOtherNode> otherNode() {
-    return Optional.ofNullable((ErrorDetail.OfOtherNode) attributes.get(OTHER_NODE));
+  public Optional<ErrorDetail.ForwardToNode> otherNode() {
+    return Optional.ofNullable((ErrorDetail.ForwardToNode) attributes.get(OTHER_NODE));
   }
 
   private String title() {

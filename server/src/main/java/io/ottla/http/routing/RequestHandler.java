@@ -20,7 +20,7 @@ public interface RequestHandler {
   static <T> T orProblem(ServiceResult<T> answer) throws ProblemException {
     return switch (answer) {
       case ServiceResult.Ok<T>(T value) -> value;
-      case ServiceResult.Refused<T>(ServiceError refusal) ->
+      case ServiceResult.Rejected<T>(ServiceError refusal) ->
           throw new ProblemException(Problem.of(refusal));
     };
   }

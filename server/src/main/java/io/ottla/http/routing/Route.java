@@ -145,7 +145,7 @@ public record Route(
                 || request
                     .memory()
                     .answer()
-                    .take(whole.body().array().length, SlowClients.ROOM_PATIENCE);
+                    .reserve(whole.body().array().length, SlowClients.ROOM_PATIENCE);
         if (!isHeld) {
           throw ProblemException.overloaded();
         }

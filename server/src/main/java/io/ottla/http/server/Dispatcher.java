@@ -166,7 +166,7 @@ final class Dispatcher {
 
   /** The number of bytes that requests hold, their heads and events included. */
   long bodiesBytes() {
-    return requests.takenBytes();
+    return requests.reservedBytes();
   }
 
   /**
@@ -364,7 +364,7 @@ final class Dispatcher {
     }
 
     /** Returns the way of a request whose body has been read. */
-    private ForwardingTarget passage(ErrorDetail.OfOtherNode other) {
+    private ForwardingTarget passage(ErrorDetail.ForwardToNode other) {
       return new ForwardingTarget(
           other.node(),
           Optional.of(ByteBuffer.wrap(whole.bytes(), 0, whole.lengthBytes())),

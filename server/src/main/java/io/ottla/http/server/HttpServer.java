@@ -226,7 +226,7 @@ public final class HttpServer {
   private static SlowClients.HttpTimeouts patience(Config config) {
     ClientLimits limits = config.limits();
     return new SlowClients.HttpTimeouts(
-        limits.request(), limits.reader(), limits.idle(), config.memory().answerBytes());
+        limits.request(), limits.reader(), limits.idle(), config.memory().responseBytes());
   }
 
   /** Says what the server waits for. {@code /health/ready} tells it until {@link #serve}. */

@@ -83,7 +83,7 @@ final class Listener implements AutoCloseable {
           new BindException("port " + port + " of " + host + " cannot be listened on"));
     }
     Listener listener = new Listener(host, first, serverAtPort, patience, onDeaf);
-    listener.watch.every(
+    listener.watch.schedulePeriodic(
         LOOK_EVERY,
         listener.needed,
         () -> listener.look(hasClients.getAsBoolean()),
@@ -98,7 +98,7 @@ final class Listener implements AutoCloseable {
 
   private void look(boolean hasClients) {
     if (hasClients) {
-      needed.note();
+      needed.markActive();
     }
     try {
       if (!isRefused()) {
@@ -124,7 +124,7 @@ final class Listener implements AutoCloseable {
   }
 
   private void listenAgain() {
-    needed.note();
+    needed.markActive();
     long nowNanos = System.nanoTime();
     if (deafSinceNanos == 0) {
       LOG.error("the listener has ended by itself, listening again: port={}", port);

@@ -87,7 +87,7 @@ final class ConnectionQuotas implements AutoCloseable {
       return false;
     }
     watched.add(connection);
-    connected.note();
+    connected.markActive();
     return true;
   }
 
@@ -124,7 +124,7 @@ final class ConnectionQuotas implements AutoCloseable {
 
   private void look() {
     if (!watched.isEmpty()) {
-      connected.note();
+      connected.markActive();
     }
     for (KafkaConnection connection : watched) {
       if (isLate(connection)) {

@@ -33,7 +33,7 @@ public final class RequestFrame implements AutoCloseable {
     neededBytes += moreBytes;
     long missing = neededBytes - FREE_BYTES - takenBytes;
     if (missing > 0) {
-      if (!memory.take(missing, PATIENCE)) {
+      if (!memory.reserve(missing, PATIENCE)) {
         throw new IOException("no memory for a request of " + neededBytes + " bytes");
       }
       takenBytes += missing;
@@ -56,7 +56,7 @@ public final class RequestFrame implements AutoCloseable {
 
   @Override
   public void close() {
-    memory.give(takenBytes);
+    memory.release(takenBytes);
     takenBytes = 0;
   }
 }

@@ -9,69 +9,73 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells timers whether anything has happened lately, so that they can sleep while nothing does.
- * Code that makes work for a timer calls {@link #note}. Thread-safe.
+ * Tracks recent activity, so that periodic tasks can sleep while the system is idle. Code that
+ * creates work for such a task calls {@link #markActive}. Thread-safe.
  *
- * <p>Always true: a note wakes every timer that sleeps. No timer sleeps longer than {@link
- * #LONGEST_SLEEP}, so a missing note delays work and never loses it.
+ * <p>Invariant: {@link #markActive} wakes every sleeping task. No task sleeps longer than {@link
+ * #MAX_SLEEP}, so a missed call delays work but never loses it.
  */
 public final class IdleTracker {
-  /** The longest pause of a timer while nothing happens. */
-  public static final Duration LONGEST_SLEEP = Duration.ofSeconds(5);
+  /** Maximum time that a periodic task sleeps while the system is idle. */
+  public static final Duration MAX_SLEEP = Duration.ofSeconds(5);
 
-  /** An activity that is never idle, for work that other machines may cause. */
-  public static final IdleTracker CONSTANT = new IdleTracker(Duration.ofNanos(Long.MAX_VALUE));
+  /** A tracker that is never idle, for work that other nodes can trigger. */
+  public static final IdleTracker ALWAYS_ACTIVE = new IdleTracker(Duration.ofNanos(Long.MAX_VALUE));
 
   private static final CompletableFuture<Void> ACTIVE = CompletableFuture.completedFuture(null);
 
   private final long idleAfterNanos;
-  private volatile long notedNanos = System.nanoTime();
+  private volatile long lastActiveNanos = System.nanoTime();
 
-  /** Completed by the next note; null while no timer sleeps. */
-  private final AtomicReference<@Nullable CompletableFuture<Void>> nextNote =
+  /** Completed by the next call to {@link #markActive}; null while no task is sleeping. */
+  private final AtomicReference<@Nullable CompletableFuture<Void>> nextActivity =
       new AtomicReference<>();
 
-  /** Creates an activity that is idle after three seconds without a note. */
+  /** Creates a tracker that becomes idle after three seconds without activity. */
   public IdleTracker() {
     this(Duration.ofSeconds(3));
   }
 
-  /** Creates an activity that is idle after this time without a note. */
+  /** Creates a tracker that becomes idle after the given time without activity. */
   public IdleTracker(Duration idleAfter) {
     this.idleAfterNanos = idleAfter.toNanos();
   }
 
-  /** Notes that something has happened, or is not finished yet. Never waits for a timer. */
-  public void note() {
-    notedNanos = System.nanoTime();
-    CompletableFuture<Void> awaited = nextNote.get();
-    if (awaited != null && nextNote.compareAndSet(awaited, null)) {
-      awaited.complete(null);
+  /** Records new or ongoing activity, and wakes sleeping tasks without waiting for them. */
+  public void markActive() {
+    lastActiveNanos = System.nanoTime();
+    CompletableFuture<Void> wakeup = nextActivity.get();
+    if (wakeup != null && nextActivity.compareAndSet(wakeup, null)) {
+      wakeup.complete(null);
     }
   }
 
+  /** Returns whether no activity has been recorded within the idle timeout. */
   public boolean isIdle() {
-    return System.nanoTime() - notedNanos > idleAfterNanos;
+    return System.nanoTime() - lastActiveNanos > idleAfterNanos;
   }
 
-  /** Returns a future that is complete at once, or else by the next note and on its thread. */
+  /**
+   * Returns a future that is already complete if the tracker is active. Otherwise the next call to
+   * {@link #markActive} completes it, on the calling thread.
+   */
   CompletableFuture<Void> whenActive() {
     if (!isIdle()) {
       return ACTIVE;
     }
-    CompletableFuture<Void> own = new CompletableFuture<>();
-    CompletableFuture<Void> shared = nextNote.compareAndExchange(null, own);
-    // A note between the first look and the exchange has found nobody to wake.
-    return !isIdle() ? ACTIVE : shared == null ? own : shared;
+    CompletableFuture<Void> created = new CompletableFuture<>();
+    CompletableFuture<Void> existing = nextActivity.compareAndExchange(null, created);
+    // Check again: activity between the first check and the exchange had no future to complete.
+    return !isIdle() ? ACTIVE : existing == null ? created : existing;
   }
 
-  /** Sleeps while nothing happens, for at most this time and {@link #LONGEST_SLEEP}. */
-  public void sleepWhileIdle(Duration longest) throws InterruptedException {
+  /** Sleeps until there is activity, for at most the given time, capped at {@link #MAX_SLEEP}. */
+  public void sleepWhileIdle(Duration maxSleep) throws InterruptedException {
     try {
-      Duration time = longest.compareTo(LONGEST_SLEEP) < 0 ? longest : LONGEST_SLEEP;
-      whenActive().get(time.toNanos(), TimeUnit.NANOSECONDS);
+      Duration timeout = maxSleep.compareTo(MAX_SLEEP) < 0 ? maxSleep : MAX_SLEEP;
+      whenActive().get(timeout.toNanos(), TimeUnit.NANOSECONDS);
     } catch (TimeoutException e) {
-      // The sleep is over.
+      // Still idle after the maximum sleep.
     } catch (ExecutionException e) {
       throw new IllegalStateException(e);
     }

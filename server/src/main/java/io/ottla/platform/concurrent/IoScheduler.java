@@ -13,106 +13,113 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
- * A single thread for work on files, which runs once or periodically. Thread-safe. The thread is
- * never interrupted, because it may be inside file I/O.
+ * Runs one-off and periodic file I/O tasks on a single thread. The thread is never interrupted,
+ * because an interrupt would close the file channel in use. Thread-safe.
  */
 public final class IoScheduler {
-  private final ScheduledThreadPoolExecutor thread;
-  private volatile boolean underWay;
-  private final AtomicLong begun = new AtomicLong();
+  private final ScheduledThreadPoolExecutor executor;
+  private volatile boolean running;
+  private final AtomicLong startedTasks = new AtomicLong();
 
-  /** A piece of work. */
+  /** A task that may perform file I/O. */
   @FunctionalInterface
-  public interface Chore {
+  public interface IoTask {
     void run() throws IOException;
   }
 
   public IoScheduler(String name) {
-    this.thread =
+    this.executor =
         new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().daemon().name(name).factory());
-    thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
   }
 
   /**
-   * Runs a chore with this pause, and seldom while the activity is idle.
+   * Runs a task repeatedly with the given delay. While the tracker is idle, the delay is at least
+   * {@link IdleTracker#MAX_SLEEP}.
    *
-   * @param onFailed called at the first failure, of any kind, which ends the repetition
+   * @param onFailure called on the first failure of any kind, after which the task does not run
+   *     again
    */
-  public void every(
-      Duration pause, IdleTracker activity, Chore chore, Consumer<Throwable> onFailed) {
-    Repetition repetition = new Repetition(pause, activity, chore, onFailed);
-    long idleMs = Math.max(pause.toMillis(), IdleTracker.LONGEST_SLEEP.toMillis());
+  public void schedulePeriodic(
+      Duration delay, IdleTracker idleTracker, IoTask task, Consumer<Throwable> onFailure) {
+    PeriodicTask periodic = new PeriodicTask(delay, idleTracker, task, onFailure);
+    long idleMs = Math.max(delay.toMillis(), IdleTracker.MAX_SLEEP.toMillis());
     var _ =
-        thread.scheduleWithFixedDelay(repetition::runIfIdle, idleMs, idleMs, TimeUnit.MILLISECONDS);
-    repetition.schedule();
+        executor.scheduleWithFixedDelay(periodic::runIfIdle, idleMs, idleMs, TimeUnit.MILLISECONDS);
+    periodic.schedule();
   }
 
-  /** A periodic chore. Each run schedules the next one, as soon as there is activity. */
-  private final class Repetition {
-    private final Duration pause;
-    private final IdleTracker activity;
-    private final Chore chore;
-    private final Consumer<Throwable> onFailed;
+  /** A periodic task. Each run schedules the next as soon as there is activity. */
+  private final class PeriodicTask {
+    private final Duration delay;
+    private final IdleTracker idleTracker;
+    private final IoTask task;
+    private final Consumer<Throwable> onFailure;
     private volatile boolean hasFailed;
 
-    Repetition(Duration pause, IdleTracker activity, Chore chore, Consumer<Throwable> onFailed) {
-      this.pause = pause;
-      this.activity = activity;
-      this.chore = chore;
-      this.onFailed =
+    PeriodicTask(
+        Duration delay, IdleTracker idleTracker, IoTask task, Consumer<Throwable> onFailure) {
+      this.delay = delay;
+      this.idleTracker = idleTracker;
+      this.task = task;
+      this.onFailure =
           failure -> {
             hasFailed = true;
-            onFailed.accept(failure);
+            onFailure.accept(failure);
           };
     }
 
     void schedule() {
-      after(pause, this::runAndRepeat, onFailed);
+      scheduleOnce(delay, this::runAndReschedule, onFailure);
     }
 
-    private void runAndRepeat() throws IOException {
+    private void runAndReschedule() throws IOException {
       if (!hasFailed) {
-        chore.run();
-        var _ = activity.whenActive().thenRun(this::schedule);
+        task.run();
+        var _ = idleTracker.whenActive().thenRun(this::schedule);
       }
     }
 
     void runIfIdle() {
-      if (activity.isIdle() && !hasFailed) {
-        run(chore, onFailed);
+      if (idleTracker.isIdle() && !hasFailed) {
+        run(task, onFailure);
       }
     }
   }
 
-  /** Has a chore run once after a pause, unless the thread is closed by then. Returns at once. */
-  public void after(Duration pause, Chore chore, Consumer<Throwable> onFailed) {
+  /** Runs a task once after a delay, unless the scheduler is closed by then. Does not block. */
+  public void scheduleOnce(Duration delay, IoTask task, Consumer<Throwable> onFailure) {
     try {
-      var _ = thread.schedule(() -> run(chore, onFailed), pause.toNanos(), TimeUnit.NANOSECONDS);
+      var _ = executor.schedule(() -> run(task, onFailure), delay.toNanos(), TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException e) {
-      // The owner has done its last chores.
+      // The scheduler is closed, and its owner has already run its final tasks.
     } catch (Error e) {
-      onFailed.accept(e);
+      onFailure.accept(e);
     }
   }
 
-  private void run(Chore chore, Consumer<Throwable> onFailed) {
+  private void run(IoTask task, Consumer<Throwable> onFailure) {
     try {
-      watched(
+      runTracked(
           () -> {
-            chore.run();
+            task.run();
             return null;
           });
     } catch (Throwable e) {
-      onFailed.accept(e);
+      onFailure.accept(e);
     }
   }
 
-  /** Runs work once and waits for its result, even if the caller is interrupted. */
-  public <T> T call(Callable<T> work) throws IOException {
+  /**
+   * Runs a task on the scheduler's thread, and waits uninterruptibly for its result.
+   *
+   * @throws IOException if the task throws it, or the scheduler is closed
+   */
+  public <T> T call(Callable<T> task) throws IOException {
     try {
-      Future<T> done = thread.submit(() -> watched(work));
-      Uninterrupted.await(done::get);
-      return done.resultNow();
+      Future<T> future = executor.submit(() -> runTracked(task));
+      Uninterruptibles.await(future::get);
+      return future.resultNow();
     } catch (RejectedExecutionException e) {
       throw new IOException("broker is closed", e);
     } catch (ExecutionException e) {
@@ -123,42 +130,44 @@ public final class IoScheduler {
     }
   }
 
-  /** Runs work on the single thread, and marks it as under way. */
-  private <T> T watched(Callable<T> work) throws Exception {
-    begun.incrementAndGet();
-    underWay = true;
+  /** Runs a task and tracks it for {@link #runningTaskNumber}. Called on the scheduler's thread. */
+  private <T> T runTracked(Callable<T> task) throws Exception {
+    startedTasks.incrementAndGet();
+    running = true;
     try {
-      return work.call();
+      return task.call();
     } finally {
-      underWay = false;
+      running = false;
     }
   }
 
-  /** The number of the piece of work that is under way; empty while there is none. Never blocks. */
-  public OptionalLong step() {
-    return underWay ? OptionalLong.of(begun.get()) : OptionalLong.empty();
+  /** Returns the sequence number of the running task, or empty if there is none. Does not block. */
+  public OptionalLong runningTaskNumber() {
+    return running ? OptionalLong.of(startedTasks.get()) : OptionalLong.empty();
   }
 
-  /** Waits until the current work is done. Nothing runs afterwards. */
+  /**
+   * Shuts down, and waits uninterruptibly for the running task. No task runs after this returns.
+   */
   public void close() {
-    thread.shutdown();
-    Uninterrupted.await(
+    executor.shutdown();
+    Uninterruptibles.await(
         () -> {
-          while (!thread.awaitTermination(1, TimeUnit.DAYS)) {
-            // work is never given up
+          while (!executor.awaitTermination(1, TimeUnit.DAYS)) {
+            // Keep waiting: a running task is never abandoned.
           }
         });
   }
 
   /**
-   * Closes as {@link #close} does, but waits only up to a limit, or until an interruption.
+   * Like {@link #close}, but stops waiting after the timeout or when interrupted.
    *
-   * @return false if the current work may still go on
+   * @return false if a task may still be running
    */
-  public boolean closeWithin(Duration limit) {
-    thread.shutdown();
+  public boolean closeWithin(Duration timeout) {
+    executor.shutdown();
     try {
-      return thread.awaitTermination(limit.toNanos(), TimeUnit.NANOSECONDS);
+      return executor.awaitTermination(timeout.toNanos(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;

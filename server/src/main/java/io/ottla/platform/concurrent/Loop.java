@@ -6,47 +6,47 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A thread that takes one turn after the other until a turn returns false. Others depend on its
- * work, so nothing else ends it. Anything that a turn throws is logged, including an {@link Error}
- * or an interrupt; the next turn follows after a pause. Thread-safe.
+ * A thread that repeats an iteration until it returns false. Other components depend on its work,
+ * so nothing else terminates it. Anything that an iteration throws, including an {@link Error} or
+ * an interrupt, is logged, and the loop continues with exponential backoff. Thread-safe.
  */
 public final class Loop {
   private static final Logger LOG = LoggerFactory.getLogger(Loop.class);
-  private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
-  private static final Duration LONGEST_PAUSE = Duration.ofSeconds(5);
+  private static final Duration INITIAL_BACKOFF = Duration.ofMillis(100);
+  private static final Duration MAX_BACKOFF = Duration.ofSeconds(5);
 
   private final String name;
-  private final Turn turn;
+  private final Iteration iteration;
   private final Thread thread;
 
-  /** A turn of a loop. */
+  /** The body of a loop. */
   @FunctionalInterface
-  public interface Turn {
+  public interface Iteration {
     /**
-     * Takes one turn. Even if it throws, it leaves no state that breaks the next turn.
+     * Runs one iteration. Must leave consistent state for the next iteration, even if it throws.
      *
-     * @return whether another turn follows
+     * @return true to continue, false to end the loop
      */
-    boolean take() throws InterruptedException;
+    boolean runOnce() throws InterruptedException;
   }
 
-  private Loop(Thread.Builder thread, String name, Turn turn) {
+  private Loop(Thread.Builder threadBuilder, String name, Iteration iteration) {
     this.name = name;
-    this.turn = turn;
-    this.thread = thread.name(name).unstarted(this::run);
+    this.iteration = iteration;
+    this.thread = threadBuilder.name(name).unstarted(this::run);
   }
 
-  /** Creates a loop on a thread of this kind and name; the caller starts it. */
-  public static Loop on(Thread.Builder thread, String name, Turn turn) {
-    return new Loop(thread, name, turn);
+  /** Creates an unstarted loop whose thread has the given name. */
+  public static Loop create(Thread.Builder threadBuilder, String name, Iteration iteration) {
+    return new Loop(threadBuilder, name, iteration);
   }
 
-  /** Starts the loop; called once. */
+  /** Starts the loop. May be called only once. */
   public void start() {
     thread.start();
   }
 
-  /** Wakes a turn that has parked its thread. */
+  /** Unparks the loop's thread. */
   public void unpark() {
     LockSupport.unpark(thread);
   }
@@ -57,25 +57,25 @@ public final class Loop {
   }
 
   private void run() {
-    Duration pause = FIRST_PAUSE;
+    Duration backoff = INITIAL_BACKOFF;
     while (true) {
       try {
-        if (!turn.take()) {
+        if (!iteration.runOnce()) {
           return;
         }
-        pause = FIRST_PAUSE;
+        backoff = INITIAL_BACKOFF;
       } catch (InterruptedException | RuntimeException | Error e) {
-        complain(e);
-        LockSupport.parkNanos(pause.toNanos());
-        Duration twice = pause.multipliedBy(2);
-        pause = twice.compareTo(LONGEST_PAUSE) < 0 ? twice : LONGEST_PAUSE;
+        logFailure(e);
+        LockSupport.parkNanos(backoff.toNanos());
+        Duration doubled = backoff.multipliedBy(2);
+        backoff = doubled.compareTo(MAX_BACKOFF) < 0 ? doubled : MAX_BACKOFF;
       }
     }
   }
 
-  private void complain(Throwable failure) {
+  private void logFailure(Throwable failure) {
     try {
-      LOG.error("failed, and tried again: loop={}", name, failure);
+      LOG.error("loop iteration failed, retrying: loop={}", name, failure);
     } catch (RuntimeException | Error e) {
       // A failure to log must not end the loop.
     }

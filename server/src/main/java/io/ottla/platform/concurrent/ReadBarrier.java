@@ -6,27 +6,33 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A proof that many threads need, each one younger than its request. One attempt runs at a time,
- * and serves all who came before it began. Thread-safe; the monitor guards all fields.
+ * Coalesces concurrent freshness checks, like batched ReadIndex requests in Raft. One check runs at
+ * a time, and a caller accepts only a check that started no earlier than its own request.
+ * Thread-safe; the monitor guards all mutable fields.
  */
 public final class ReadBarrier {
-  private final BooleanSupplier attempt;
-  private OptionalLong provenNanos = OptionalLong.empty();
-  private @Nullable CompletableFuture<Boolean> running;
+  private final BooleanSupplier check;
+  private OptionalLong confirmedNanos = OptionalLong.empty();
+  private @Nullable CompletableFuture<Boolean> inFlight;
 
   /**
-   * @param attempt must end in a bounded time; runs on a virtual thread of its own
+   * Creates a barrier.
+   *
+   * @param check returns true on success; runs on its own virtual thread, and must finish in
+   *     bounded time
    */
-  public ReadBarrier(BooleanSupplier attempt) {
-    this.attempt = attempt;
+  public ReadBarrier(BooleanSupplier check) {
+    this.check = check;
   }
 
   /**
-   * Waits for an attempt that began at this {@link System#nanoTime} or later. Returns false as soon
-   * as one fails.
+   * Blocks until a check that started at or after the given time has succeeded.
+   *
+   * @param sinceNanos a {@link System#nanoTime} reading
+   * @return false as soon as any awaited check fails
    */
   public boolean await(long sinceNanos) {
-    for (var next = pending(sinceNanos); next != null; next = pending(sinceNanos)) {
+    for (var next = pendingCheck(sinceNanos); next != null; next = pendingCheck(sinceNanos)) {
       if (!next.join()) {
         return false;
       }
@@ -34,31 +40,34 @@ public final class ReadBarrier {
     return true;
   }
 
-  /** Returns whether there is such a proof. If not, it begins an attempt. Never blocks. */
-  public boolean hasOrBegins(long sinceNanos) {
-    return pending(sinceNanos) == null;
+  /**
+   * Returns whether a check that started at or after {@code sinceNanos} has succeeded. If not,
+   * starts a check unless one is in flight. Does not block.
+   */
+  public boolean isConfirmedOrStart(long sinceNanos) {
+    return pendingCheck(sinceNanos) == null;
   }
 
-  private synchronized @Nullable CompletableFuture<Boolean> pending(long sinceNanos) {
-    if (provenNanos.isPresent() && provenNanos.getAsLong() - sinceNanos >= 0) {
+  private synchronized @Nullable CompletableFuture<Boolean> pendingCheck(long sinceNanos) {
+    if (confirmedNanos.isPresent() && confirmedNanos.getAsLong() - sinceNanos >= 0) {
       return null;
     }
-    if (running == null) {
-      running = CompletableFuture.supplyAsync(this::run, Thread::startVirtualThread);
+    if (inFlight == null) {
+      inFlight = CompletableFuture.supplyAsync(this::runCheck, Thread::startVirtualThread);
     }
-    return running;
+    return inFlight;
   }
 
-  private boolean run() {
-    long begunNanos = System.nanoTime();
-    boolean isProven = false;
+  private boolean runCheck() {
+    long startNanos = System.nanoTime();
+    boolean isConfirmed = false;
     try {
-      isProven = attempt.getAsBoolean();
-      return isProven;
+      isConfirmed = check.getAsBoolean();
+      return isConfirmed;
     } finally {
       synchronized (this) {
-        provenNanos = isProven ? OptionalLong.of(begunNanos) : provenNanos;
-        running = null;
+        confirmedNanos = isConfirmed ? OptionalLong.of(startNanos) : confirmedNanos;
+        inFlight = null;
       }
     }
   }

@@ -5,38 +5,38 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A task that runs repeatedly, with a pause before each run. A run that fails, for example because
- * a replica closes, does not end the task. Thread-safe; the task runs on one thread of its own,
- * which is never interrupted.
+ * A task that runs repeatedly, with a delay before each run. A failed run, for example because a
+ * replica is closing, does not stop it. Thread-safe; the task runs on a dedicated thread that is
+ * never interrupted.
  */
 public final class RecurringTask implements AutoCloseable {
   private final String name;
-  private final Duration pause;
-  private final IdleTracker activity;
+  private final Duration interval;
+  private final IdleTracker idleTracker;
   private final Runnable task;
   private final CountDownLatch closed = new CountDownLatch(1);
 
-  /** Creates a task that keeps its pace whatever happens; the caller starts it. */
-  public RecurringTask(String name, Duration pause, Runnable task) {
-    this(name, pause, IdleTracker.CONSTANT, task);
+  /** Creates an unstarted task that runs at the given interval regardless of activity. */
+  public RecurringTask(String name, Duration interval, Runnable task) {
+    this(name, interval, IdleTracker.ALWAYS_ACTIVE, task);
   }
 
-  /** Creates a task that sleeps while the activity is idle; the caller starts it. */
-  public RecurringTask(String name, Duration pause, IdleTracker activity, Runnable task) {
-    this.activity = activity;
+  /** Creates an unstarted task that runs less often while the tracker is idle. */
+  public RecurringTask(String name, Duration interval, IdleTracker idleTracker, Runnable task) {
+    this.idleTracker = idleTracker;
     this.name = name;
-    this.pause = pause;
+    this.interval = interval;
     this.task = task;
   }
 
-  /** Starts the task on a thread of this kind. */
-  public void start(Thread.Builder thread) {
-    Loop.on(thread, name, this::turn).start();
+  /** Starts the task on a thread from the given builder. */
+  public void start(Thread.Builder threadBuilder) {
+    Loop.create(threadBuilder, name, this::runOnce).start();
   }
 
-  private boolean turn() throws InterruptedException {
-    if (!closed.await(pause.toNanos(), TimeUnit.NANOSECONDS)) {
-      activity.sleepWhileIdle(IdleTracker.LONGEST_SLEEP.minus(pause));
+  private boolean runOnce() throws InterruptedException {
+    if (!closed.await(interval.toNanos(), TimeUnit.NANOSECONDS)) {
+      idleTracker.sleepWhileIdle(IdleTracker.MAX_SLEEP.minus(interval));
     }
     if (isClosed()) {
       return false;
@@ -45,15 +45,15 @@ public final class RecurringTask implements AutoCloseable {
     return true;
   }
 
-  /** Returns whether the task is closed, so that no further run begins. */
+  /** Returns whether the task is closed, in which case no further run starts. */
   public boolean isClosed() {
     return closed.getCount() == 0;
   }
 
-  /** Prevents further runs; a current run continues. */
+  /** Prevents further runs. Does not stop or wait for a run in progress. */
   @Override
   public void close() {
     closed.countDown();
-    activity.note();
+    idleTracker.markActive();
   }
 }

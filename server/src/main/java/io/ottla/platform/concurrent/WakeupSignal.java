@@ -5,31 +5,31 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tells one thread that something changed. Several nudges before the thread looks count as one.
- * Thread-safe, with one waiting thread.
+ * Wakes a thread when something has changed. Signals that arrive before the thread wakes up are
+ * coalesced. Thread-safe, but supports only one waiting thread.
  */
 public final class WakeupSignal {
   private final Semaphore permits = new Semaphore(0);
-  private final IdleTracker activity;
+  private final IdleTracker idleTracker;
 
-  public WakeupSignal(IdleTracker activity) {
-    this.activity = activity;
+  public WakeupSignal(IdleTracker idleTracker) {
+    this.idleTracker = idleTracker;
   }
 
-  /** Reports a change. Never blocks. */
-  public void give() {
+  /** Signals a change. Does not block. */
+  public void signal() {
     if (permits.availablePermits() == 0) {
       permits.release();
     }
   }
 
   /**
-   * Waits until there was a nudge since the last call, for at most {@code limit}. While the
-   * activity is idle, the limit is its longest sleep.
+   * Blocks until a signal has arrived since the previous call, or the timeout expires. While the
+   * tracker is idle, {@link IdleTracker#MAX_SLEEP} replaces the timeout.
    */
-  public void await(Duration limit) throws InterruptedException {
-    Duration longest = activity.isIdle() ? IdleTracker.LONGEST_SLEEP : limit;
-    if (permits.tryAcquire(longest.toNanos(), TimeUnit.NANOSECONDS)) {
+  public void await(Duration timeout) throws InterruptedException {
+    Duration maxWait = idleTracker.isIdle() ? IdleTracker.MAX_SLEEP : timeout;
+    if (permits.tryAcquire(maxWait.toNanos(), TimeUnit.NANOSECONDS)) {
       permits.drainPermits();
     }
   }

@@ -1,9 +1,10 @@
 /**
- * Background work that lasts as long as its owner. A {@link io.ottla.platform.concurrent.Loop} has
- * a thread of its own, which no failure of a turn ends. A {@link
- * io.ottla.platform.concurrent.RecurringTask} is a loop with pauses, which are long while its
- * {@link io.ottla.platform.concurrent.IdleTracker} is idle. Called by the owner of the work;
- * independent of what the work does.
+ * Building blocks for long-running background work. A {@link io.ottla.platform.concurrent.Loop}
+ * runs on a dedicated thread that survives failed iterations. A {@link
+ * io.ottla.platform.concurrent.RecurringTask} is a loop with a delay between runs, which is
+ * extended while its {@link io.ottla.platform.concurrent.IdleTracker} is idle.
+ *
+ * <p>The owner of the work starts and stops these; they do not depend on what the work does.
  */
 @NullMarked
 package io.ottla.platform.concurrent;

@@ -3,34 +3,33 @@ package io.ottla.platform.disk;
 import com.sun.management.UnixOperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
 
-/** The file descriptors of this process. Thread-safe. */
+/** Reports the file descriptor limit and usage of this process. Thread-safe. */
 public final class Descriptors {
   private Descriptors() {}
 
   /**
-   * Returns the number of file descriptors that this process may have open; {@code
-   * Integer.MAX_VALUE} if it is not known.
+   * Returns the maximum number of open file descriptors, or {@code Integer.MAX_VALUE} if unknown.
    */
   public static int limit() {
-    return system() instanceof UnixOperatingSystemMXBean unix
+    return osBean() instanceof UnixOperatingSystemMXBean unix
         ? Math.clamp(unix.getMaxFileDescriptorCount(), 0, Integer.MAX_VALUE)
         : Integer.MAX_VALUE;
   }
 
   /**
-   * Returns the number of file descriptors that this process may still open. Do not call this for
-   * every request, since counting lists a directory. The result is 0 if there is no descriptor even
-   * for that.
+   * Returns how many more file descriptors this process can open, or {@code Integer.MAX_VALUE} if
+   * unknown. Counting lists a directory, so do not call this per request. Returns 0 if no
+   * descriptor is available even for the listing.
    */
   public static int free() {
-    if (!(system() instanceof UnixOperatingSystemMXBean unix)) {
+    if (!(osBean() instanceof UnixOperatingSystemMXBean unix)) {
       return Integer.MAX_VALUE;
     }
     long open = unix.getOpenFileDescriptorCount();
     return open < 0 ? 0 : Math.clamp(limit() - open, 0, Integer.MAX_VALUE);
   }
 
-  private static Object system() {
+  private static Object osBean() {
     return ManagementFactory.getOperatingSystemMXBean();
   }
 }

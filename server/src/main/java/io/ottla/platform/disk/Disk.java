@@ -10,23 +10,25 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A file system, reduced to the few operations whose durability matters. Thread-safe.
+ * A minimal file system interface with explicit durability. Thread-safe.
  *
- * <p>No change is durable by itself. A file's bytes are durable after {@link DiskFile#force}. A
- * created, renamed or deleted name is durable after {@link #forceDirectory} of its parent. The real
- * implementation is {@link SystemDisk}; tests use one that drops unforced changes.
+ * <p>No change is durable by itself. File contents are durable after {@link DiskFile#force}. A
+ * creation, rename or deletion is durable after {@link #forceDirectory} on the parent directory.
+ * {@link SystemDisk} is the production implementation; tests use one that drops changes that were
+ * not fsynced.
  *
- * <p>A file is missing only if the system says that it does not exist. Any other error of a check
- * is an {@link IOException}, because callers conclude from missing files that a disk was lost.
+ * <p>A file counts as missing only if the operating system reports that it does not exist. Any
+ * other error is thrown as an {@link IOException}, because callers interpret missing files as a
+ * lost disk.
  */
 public interface Disk {
-  /** The way in which {@link #open} treats the file. */
+  /** The access mode for {@link #open}. */
   enum OpenMode {
-    /** The file must exist; writing fails. */
+    /** Opens an existing file read-only. */
     READ,
-    /** The file must exist; it may be read and written. */
+    /** Opens an existing file for reading and writing. */
     READ_WRITE,
-    /** The file must not exist; it is created, empty. */
+    /** Creates an empty file, which must not already exist. */
     CREATE
   }
 
@@ -40,21 +42,23 @@ public interface Disk {
   DiskFile open(Path path, OpenMode mode) throws IOException;
 
   /**
-   * Moves a file or directory to {@code to}, atomically. An existing file there is replaced; an
-   * existing directory there is an error.
+   * Atomically moves a file or directory. An existing file at {@code to} is replaced; an existing
+   * directory is an error.
    */
   void rename(Path from, Path to) throws IOException;
 
   /**
-   * Gives a file that never changes again a second name, which must be free. The file must be
-   * durable. A disk without hard links makes a durable copy.
+   * Creates a hard link, or a durable copy if hard links are not supported.
+   *
+   * @param existing a durable file that is never modified again
+   * @param link the new path, which must not exist
    */
-  default void link(Path existing, Path name) throws IOException {
+  default void link(Path existing, Path link) throws IOException {
     try (DiskFile from = open(existing, OpenMode.READ);
-        DiskFile to = open(name, OpenMode.CREATE)) {
-      ByteBuffer piece = ByteBuffer.allocate(1 << 20);
-      for (long at = 0; from.read(piece.clear(), at) > 0; at += piece.limit()) {
-        to.write(piece.flip(), at);
+        DiskFile to = open(link, OpenMode.CREATE)) {
+      ByteBuffer chunk = ByteBuffer.allocate(1 << 20);
+      for (long position = 0; from.read(chunk.clear(), position) > 0; position += chunk.limit()) {
+        to.write(chunk.flip(), position);
       }
       to.force();
     }
@@ -63,9 +67,7 @@ public interface Disk {
   /** Deletes a file or an empty directory; does nothing if it is missing. */
   void delete(Path path) throws IOException;
 
-  /**
-   * Deletes a directory and its content, without following links; does nothing if it is missing.
-   */
+  /** Deletes a directory recursively, without following links; does nothing if it is missing. */
   void deleteTree(Path path) throws IOException;
 
   /**
@@ -74,49 +76,50 @@ public interface Disk {
    */
   void createDirectories(Path directory) throws IOException;
 
-  /** Makes the names in this directory durable. */
+  /** Fsyncs a directory, making its entries durable. */
   void forceDirectory(Path directory) throws IOException;
 
   /**
-   * Returns the entries of a directory, sorted by name; empty when the directory is missing.
+   * Returns the entries of a directory sorted by name, or an empty list if it is missing.
    *
-   * @throws IOException when the directory cannot be read, or is not a directory; its content is
-   *     unknown then
+   * @throws IOException if the path is unreadable or is not a directory; callers must not treat it
+   *     as empty
    */
   List<Path> list(Path directory) throws IOException;
 
   /**
-   * Returns whether a file, directory or link has this name, even if it is a broken link. A path
-   * below a regular file does not exist.
+   * Returns whether a file, directory or link (even a broken one) exists at the path. A path below
+   * a regular file does not exist.
    *
-   * @throws IOException when the check fails, since a file that cannot be checked is not missing
+   * @throws IOException if existence cannot be determined; callers must not treat the file as
+   *     missing
    */
   boolean exists(Path path) throws IOException;
 
-  /** The size of a file in bytes. */
+  /** Returns the size of a file. */
   long sizeBytes(Path path) throws IOException;
 
-  /** Returns all bytes of a (small) file. */
+  /** Reads an entire file into memory. Intended for small files. */
   byte[] readAll(Path path) throws IOException;
 
   /**
-   * Replaces a small file durably. The bytes are written to a file beside it, forced, and renamed
-   * over it; then the directory is forced.
+   * Replaces a small file atomically and durably. Writes and fsyncs a temporary file, renames it
+   * over the target, and fsyncs the directory.
    */
   default void writeDurably(Path path, byte[] bytes) throws IOException {
-    Path beside = path.resolveSibling(path.getFileName() + ".tmp");
-    delete(beside);
-    try (DiskFile file = open(beside, OpenMode.CREATE)) {
+    Path tempFile = path.resolveSibling(path.getFileName() + ".tmp");
+    delete(tempFile);
+    try (DiskFile file = open(tempFile, OpenMode.CREATE)) {
       file.write(ByteBuffer.wrap(bytes), 0);
       file.force();
     }
-    rename(beside, path);
+    rename(tempFile, path);
     forceDirectory(path.toAbsolutePath().getParent());
   }
 
   /**
-   * Creates the directory and its missing parents, and makes their names durable. A parent that may
-   * not be read is left out: this process has not made it.
+   * Creates the directory and its missing parents, and fsyncs all ancestors. Unreadable ancestors
+   * are skipped, because this process cannot have created them.
    */
   default void createDirectoriesDurably(Path directory) throws IOException {
     createDirectories(directory);
@@ -126,30 +129,29 @@ public interface Disk {
       try {
         forceDirectory(parent);
       } catch (AccessDeniedException e) {
-        // It was there before.
+        // This ancestor already existed.
       }
     }
   }
 
   /**
-   * Returns the space of the file system that holds this directory.
+   * Returns the size and usage of the file system that contains the directory.
    *
-   * @throws IOException when the space cannot be determined, also because the directory is missing
+   * @throws IOException if they cannot be determined, for example because the directory is missing
    */
   default DiskSpace space(Path directory) throws IOException {
     return DiskSpace.UNBOUNDED;
   }
 
   /**
-   * Returns the times that {@link DiskFile#force} took, in nanoseconds; empty if this disk does not
-   * measure them.
+   * Returns the latency of {@link DiskFile#force} in nanoseconds, or empty if it is not measured.
    */
-  default Optional<Histogram> forceTimes() {
+  default Optional<Histogram> fsyncLatency() {
     return Optional.empty();
   }
 
-  /** Returns when a file was last written; empty if this disk does not know. */
-  default Optional<Instant> modified(Path path) throws IOException {
+  /** Returns a file's modification time, or empty if this disk does not track it. */
+  default Optional<Instant> lastModified(Path path) throws IOException {
     return Optional.empty();
   }
 }

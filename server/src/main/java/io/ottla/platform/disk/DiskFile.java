@@ -3,27 +3,30 @@ package io.ottla.platform.disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** An open file. Reads may run at the same time as one writer; positions count bytes from 0. */
+/**
+ * An open file with positional I/O. Reads may run concurrently with a single writer. Positions are
+ * zero-based byte counts.
+ */
 public interface DiskFile extends AutoCloseable {
   /**
    * Reads from {@code positionBytes} until {@code target} is full or the file ends.
    *
-   * @return the number of bytes read, 0 at or behind the end
+   * @return the number of bytes read, which is 0 at or past the end of the file
    */
   int read(ByteBuffer target, long positionBytes) throws IOException;
 
   /** Writes all of {@code source} at {@code positionBytes}. */
   void write(ByteBuffer source, long positionBytes) throws IOException;
 
-  /** The size in bytes. */
+  /** Returns the current file size. */
   long sizeBytes() throws IOException;
 
-  /** Cuts the file to {@code sizeBytes}, which must not exceed its size. */
+  /** Truncates the file to {@code sizeBytes}, which must not exceed its current size. */
   void truncate(long sizeBytes) throws IOException;
 
   /**
-   * Makes all written bytes and the size durable. After a failure the file must not be forced
-   * again, since its content is unknown.
+   * Fsyncs the file's contents and size. Must not be retried after a failure, because the contents
+   * on disk are then unknown.
    */
   void force() throws IOException;
 

@@ -1,26 +1,23 @@
 package io.ottla.platform.disk;
 
 /**
- * The size of a file system. Immutable.
+ * The size and usage of a file system. Immutable.
  *
- * @param usableBytes the bytes that this process may still write
+ * @param usableBytes the free space available to this process
  * @param totalBytes the total size
- * @param usedBytes the bytes that files take. What is neither used nor usable is reserved for
- *     others
+ * @param usedBytes the space occupied by files. Space that is neither used nor usable is reserved
+ *     for other users
  */
 public record DiskSpace(long usableBytes, long totalBytes, long usedBytes) {
-  /** The space of a disk without a limit. */
+  /** Unlimited disk space. */
   public static final DiskSpace UNBOUNDED = new DiskSpace(Long.MAX_VALUE, Long.MAX_VALUE);
 
-  /** Creates the space of a file system that reserves nothing. */
+  /** Describes a file system without reserved space. */
   public DiskSpace(long usableBytes, long totalBytes) {
     this(usableBytes, totalBytes, totalBytes - usableBytes);
   }
 
-  /**
-   * Returns the size without what is reserved for others. The percentage of {@code df} is a part of
-   * this.
-   */
+  /** Returns the size excluding reserved space, on which {@code df} bases its usage percentage. */
   public long capacityBytes() {
     return usedBytes + usableBytes;
   }

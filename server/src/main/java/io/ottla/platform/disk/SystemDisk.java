@@ -24,26 +24,26 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The machine's own file system. Thread-safe.
+ * A {@link Disk} backed by the local file system. Thread-safe.
  *
- * <p>New files and directories are accessible only to their owner: files have 0600, directories
- * 0700. A file system without such permissions applies its own.
+ * <p>New files (0600) and directories (0700) are accessible only to their owner. A file system
+ * without POSIX permissions applies its defaults.
  */
 public final class SystemDisk implements Disk {
   /**
-   * The most bytes to transfer at once through a heap buffer. For each thread, the JDK keeps a
-   * direct buffer of the largest size that the thread has transferred.
+   * Maximum size of a single transfer through a heap buffer. The JDK caches a direct buffer per
+   * thread that is as large as the thread's largest transfer.
    */
-  private static final int TRANSFER_BYTES = 1024 * 1024;
+  private static final int MAX_TRANSFER_BYTES = 1024 * 1024;
 
   private static final Set<OpenOption> CREATE_OPTIONS =
       Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW);
 
-  private final Histogram forceTimes = Histogram.ofNanos();
+  private final Histogram fsyncLatency = Histogram.ofNanos();
 
   @Override
-  public Optional<Histogram> forceTimes() {
-    return Optional.of(forceTimes);
+  public Optional<Histogram> fsyncLatency() {
+    return Optional.of(fsyncLatency);
   }
 
   @Override
@@ -53,9 +53,9 @@ public final class SystemDisk implements Disk {
           case READ -> FileChannel.open(path, StandardOpenOption.READ);
           case READ_WRITE ->
               FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
-          case CREATE -> FileChannel.open(path, CREATE_OPTIONS, OwnersOnly.file());
+          case CREATE -> FileChannel.open(path, CREATE_OPTIONS, OwnerOnlyPermissions.file());
         };
-    return new ChannelFile(channel, forceTimes);
+    return new ChannelFile(channel, fsyncLatency);
   }
 
   @Override
@@ -64,11 +64,11 @@ public final class SystemDisk implements Disk {
   }
 
   @Override
-  public void link(Path existing, Path name) throws IOException {
+  public void link(Path existing, Path link) throws IOException {
     try {
-      Files.createLink(name, existing);
+      Files.createLink(link, existing);
     } catch (UnsupportedOperationException | FileSystemException e) {
-      Disk.super.link(existing, name); // or fails for the same reason
+      Disk.super.link(existing, link); // fall back to a copy, which may fail the same way
     }
   }
 
@@ -112,7 +112,7 @@ public final class SystemDisk implements Disk {
 
   @Override
   public void createDirectories(Path directory) throws IOException {
-    Files.createDirectories(directory, OwnersOnly.directory());
+    Files.createDirectories(directory, OwnerOnlyPermissions.directory());
   }
 
   @Override
@@ -124,8 +124,8 @@ public final class SystemDisk implements Disk {
 
   @Override
   public List<Path> list(Path directory) throws IOException {
-    // A file is never opened for this, because closing it would release all locks of this process
-    // on it.
+    // Check the type first so that a regular file is never opened: closing it would release all
+    // locks that this process holds on it.
     try {
       if (!Files.readAttributes(directory, BasicFileAttributes.class).isDirectory()) {
         throw new NotDirectoryException(directory.toString());
@@ -150,7 +150,8 @@ public final class SystemDisk implements Disk {
     } catch (NoSuchFileException e) {
       return false;
     } catch (FileSystemException e) {
-      // A path below a regular file does not exist; Java has no separate exception for this case.
+      // A path below a regular file does not exist (ENOTDIR), but Java has no specific exception
+      // for this case.
       Path parent = path.toAbsolutePath().getParent();
       if (parent != null && Files.isRegularFile(parent)) {
         return false;
@@ -170,14 +171,14 @@ public final class SystemDisk implements Disk {
   }
 
   /**
-   * Asks by the directory's name each time, since Java's {@code FileStore} keeps the file system
-   * that was mounted at first.
+   * Resolves the directory's path on every call, because a {@code FileStore} stays bound to the
+   * file system that was originally mounted there.
    */
   @Override
   public DiskSpace space(Path directory) throws IOException {
     long totalBytes = directory.toFile().getTotalSpace();
     if (totalBytes == 0) {
-      throw new IOException("room cannot be found out: directory=" + directory);
+      throw new IOException("cannot determine disk space: directory=" + directory);
     }
     return new DiskSpace(
         directory.toFile().getUsableSpace(),
@@ -185,13 +186,13 @@ public final class SystemDisk implements Disk {
         totalBytes - directory.toFile().getFreeSpace());
   }
 
-  private record ChannelFile(FileChannel channel, Histogram forceTimes) implements DiskFile {
+  private record ChannelFile(FileChannel channel, Histogram fsyncLatency) implements DiskFile {
     @Override
     public int read(ByteBuffer target, long positionBytes) throws IOException {
       int total = 0;
       int limit = target.limit();
       while (target.position() < limit) {
-        target.limit(Math.min(limit, target.position() + TRANSFER_BYTES));
+        target.limit(Math.min(limit, target.position() + MAX_TRANSFER_BYTES));
         int count = channel.read(target, positionBytes + total);
         if (count < 0) {
           break;
@@ -208,7 +209,7 @@ public final class SystemDisk implements Disk {
       int limit = source.limit();
       while (source.position() < limit) {
         if (!source.isDirect()) {
-          source.limit(Math.min(limit, source.position() + TRANSFER_BYTES));
+          source.limit(Math.min(limit, source.position() + MAX_TRANSFER_BYTES));
         }
         position += channel.write(source, position);
       }
@@ -227,11 +228,11 @@ public final class SystemDisk implements Disk {
 
     @Override
     public void force() throws IOException {
-      // This also forces the metadata needed to read the bytes again, but not the modification
-      // time.
+      // Like fdatasync, this flushes the metadata needed to read the data back, but not the
+      // modification time.
       long startNanos = System.nanoTime();
       channel.force(false);
-      forceTimes.addSince(startNanos);
+      fsyncLatency.addSince(startNanos);
     }
 
     @Override
@@ -241,7 +242,7 @@ public final class SystemDisk implements Disk {
   }
 
   @Override
-  public Optional<Instant> modified(Path path) throws IOException {
+  public Optional<Instant> lastModified(Path path) throws IOException {
     return Optional.of(Files.getLastModifiedTime(path).toInstant());
   }
 }

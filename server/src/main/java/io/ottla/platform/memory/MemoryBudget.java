@@ -1,83 +1,82 @@
 package io.ottla.platform.memory;
 
 /**
- * The shares of the heap for data that clients can make the server hold. Each share is a bound for
- * one kind of data, in all clusters of the process together. Immutable.
+ * Heap limits for the data that clients can make the server retain. Each limit applies to one kind
+ * of data, across all clusters in the process. Immutable.
  *
- * <p>A budget from {@link #ofHeap} always leaves room: if clients fill every share at once, at most
- * {@link #SAFE_PERCENT} percent of the heap are taken. The rest is for the server's own classes and
- * caches, and for short-lived objects. {@code docs/internals/bounds.md} describes the refusal
- * beyond each share.
+ * <p>A budget from {@link #ofHeap} always leaves headroom: even if all limits are reached at once,
+ * at most {@link #MAX_HEAP_PERCENT} percent of the heap is used. The rest is for the server's own
+ * classes, caches and short-lived objects. {@code docs/internals/bounds.md} describes the error for
+ * each limit.
  *
- * <p>Most processes have one cluster. The memory of brokers that do not exist is lent to the
- * producer state of partitions: see {@link #producerBytesBeside}.
+ * <p>Most processes host a single cluster, so the unused part of the broker budget is made
+ * available for producer state; see {@link #producerBytesFor}.
  *
- * @param connections the number of clients that are served at once; others wait to be accepted
- * @param requestBytes the memory of requests that arrive or are being processed: heads, bodies and
- *     events
- * @param answerBytes the memory of answers and parts of streams until their clients have received
- *     them
- * @param producerBytes the memory for the producer state of partitions, on all replicas, when the
- *     maximum number of brokers exists. {@link io.ottla.state.producer.ProducerMemory} counts it
- * @param producers the number of producers that may be registered at a time
- * @param consumers the number of consumers that may be registered at a time
- * @param groupBytes the memory of consumer groups on all replicas: members, their partitions and
- *     commits
- * @param partitionReplicas the number of replicas that all partitions may have together
- * @param brokers the number of brokers that all clusters may have together. Each broker leads a
- *     group of its own, whose newest entries stay in memory
+ * @param connections maximum number of concurrent connections; further clients wait to be accepted
+ * @param requestBytes memory for the headers, bodies and events of requests being received or
+ *     processed
+ * @param responseBytes memory for responses and stream chunks that clients have not yet received
+ * @param producerBytes memory for producer state on all partition replicas when the broker limit is
+ *     reached, as tracked by {@link io.ottla.state.producer.ProducerMemory}
+ * @param producers maximum number of registered producers
+ * @param consumers maximum number of registered consumers
+ * @param groupBytes memory for consumer group members, assignments and committed offsets on all
+ *     replicas
+ * @param partitionReplicas maximum total number of partition replicas
+ * @param brokers maximum total number of brokers. Each broker is the leader of one Raft group,
+ *     whose latest entries are cached in memory
  */
 public record MemoryBudget(
     int connections,
     long requestBytes,
-    long answerBytes,
+    long responseBytes,
     long producerBytes,
     int producers,
     int consumers,
     long groupBytes,
     int partitionReplicas,
     int brokers) {
-  /** The percentage of the heap that all shares together may take. */
-  static final int SAFE_PERCENT = 85;
+  /** Percentage of the heap that all limits may add up to. */
+  static final int MAX_HEAP_PERCENT = 85;
 
   /**
-   * The memory of an idle connection with its threads and buffers, or of one with a request head of
-   * usual size.
+   * Footprint of a connection, including threads and buffers, while it is idle or holds request
+   * headers of typical size.
    */
   private static final int CONNECTION_BYTES = 24 * 1024;
 
-  private static final int MOST_CONNECTIONS = 20_000;
+  private static final int MAX_CONNECTIONS = 20_000;
 
-  /** The memory of a producer's registration with its label, on three replicas. */
+  /** Footprint of a producer registration, including its label, on three replicas. */
   private static final int PRODUCER_BYTES = 512;
 
-  /** The memory of a consumer's registration on three replicas; its group is counted separately. */
+  /** Footprint of a consumer registration on three replicas, excluding its group. */
   private static final int CONSUMER_BYTES = 1024;
 
-  /** The memory of a partition at one broker: its log, the names of its files, and its indexes. */
+  /** Footprint of one partition replica: its log, file names and indexes. */
   private static final int PARTITION_REPLICA_BYTES = 3 * 1024;
 
   /**
-   * The memory of the entries in a group's open journal file and the file before; replicas share
-   * them.
+   * Footprint of the cached entries of a group's current and previous journal files. The replicas
+   * share these entries.
    */
   private static final int BROKER_BYTES = 16 * 1024 * 1024;
 
-  /** The least number of brokers: a cluster of the usual size, for any heap. */
-  private static final int FEWEST_BROKERS = 3;
+  /** Lower bound on the broker limit, so that a cluster of the default size always fits. */
+  private static final int MIN_BROKERS = 3;
 
-  /** Checks that each share is at least 1. */
+  /** Validates that every limit is at least 1. */
   public MemoryBudget {
     if (connections < 1
         || requestBytes < 1
-        || answerBytes < 1
+        || responseBytes < 1
         || producerBytes < 1
         || producers < 1
         || consumers < 1
         || groupBytes < 1
         || partitionReplicas < 1
         || brokers < 1) {
-      throw new IllegalArgumentException("every share must be at least 1");
+      throw new IllegalArgumentException("every memory limit must be at least 1");
     }
   }
 
@@ -87,43 +86,43 @@ public record MemoryBudget(
   }
 
   /**
-   * Returns the budget for a heap of this size. Three tenths of the heap are for brokers, at least
-   * three of them. The other shares divide the rest of the safe part.
+   * Returns the budget for the given heap size. Brokers get 30% of the heap, but at least enough
+   * for three brokers. The other limits divide the remainder of {@link #MAX_HEAP_PERCENT}.
    *
-   * @throws IllegalArgumentException if the heap is so small that the shares together are not safe
+   * @throws IllegalArgumentException if the heap is too small for the minimum budget
    */
   public static MemoryBudget ofHeap(long heapBytes) {
-    long safeBytes = heapBytes / 100 * SAFE_PERCENT;
-    int brokers = Math.clamp(heapBytes / 10 * 3 / BROKER_BYTES, FEWEST_BROKERS, Integer.MAX_VALUE);
-    long part = (safeBytes - (long) brokers * BROKER_BYTES) / 100;
+    long usableBytes = heapBytes / 100 * MAX_HEAP_PERCENT;
+    int brokers = Math.clamp(heapBytes / 10 * 3 / BROKER_BYTES, MIN_BROKERS, Integer.MAX_VALUE);
+    long percentBytes = (usableBytes - (long) brokers * BROKER_BYTES) / 100;
     MemoryBudget budget =
         new MemoryBudget(
-            Math.min(count(22 * part, CONNECTION_BYTES), MOST_CONNECTIONS),
-            17 * part,
-            12 * part,
-            21 * part,
-            count(3 * part, PRODUCER_BYTES),
-            count(3 * part, CONSUMER_BYTES),
-            13 * part,
-            count(9 * part, PARTITION_REPLICA_BYTES),
+            Math.min(maxItems(22 * percentBytes, CONNECTION_BYTES), MAX_CONNECTIONS),
+            17 * percentBytes,
+            12 * percentBytes,
+            21 * percentBytes,
+            maxItems(3 * percentBytes, PRODUCER_BYTES),
+            maxItems(3 * percentBytes, CONSUMER_BYTES),
+            13 * percentBytes,
+            maxItems(9 * percentBytes, PARTITION_REPLICA_BYTES),
             brokers);
-    if (budget.heldBytes() > safeBytes) {
+    if (budget.totalBytes() > usableBytes) {
       throw new IllegalArgumentException(
-          "shares of %d bytes are too much for a heap of %d"
-              .formatted(budget.heldBytes(), heapBytes));
+          "memory budget of %d bytes is too large for a heap of %d bytes"
+              .formatted(budget.totalBytes(), heapBytes));
     }
     return budget;
   }
 
-  private static int count(long shareBytes, int eachBytes) {
-    return Math.clamp(shareBytes / eachBytes, 0, Integer.MAX_VALUE);
+  private static int maxItems(long quotaBytes, int itemBytes) {
+    return Math.clamp(quotaBytes / itemBytes, 0, Integer.MAX_VALUE);
   }
 
-  /** Returns the memory that is taken when every share is full. */
-  long heldBytes() {
+  /** Returns the memory in use when every limit is reached. */
+  long totalBytes() {
     return (long) connections * CONNECTION_BYTES
         + requestBytes
-        + answerBytes
+        + responseBytes
         + producerBytes
         + (long) producers * PRODUCER_BYTES
         + (long) consumers * CONSUMER_BYTES
@@ -133,66 +132,66 @@ public record MemoryBudget(
   }
 
   /**
-   * Returns the memory for the producer state of partitions while this number of brokers exists. It
-   * is the producers' share, plus the memory of each broker that could still be created.
+   * Returns the memory available for producer state, given the current number of brokers. This is
+   * the base producer budget plus the budget of every broker that could still be created.
    */
-  public long producerBytesBeside(int brokersNow) {
-    return producerBytes + Math.max(0L, brokers - brokersNow) * BROKER_BYTES;
+  public long producerBytesFor(int currentBrokers) {
+    return producerBytes + Math.max(0L, brokers - currentBrokers) * BROKER_BYTES;
   }
 
-  /** Returns this budget with another bound for brokers. */
-  public MemoryBudget withBrokers(int most) {
+  /** Returns a copy with the given broker limit. */
+  public MemoryBudget withBrokers(int limit) {
     return new MemoryBudget(
         connections,
         requestBytes,
-        answerBytes,
+        responseBytes,
         producerBytes,
         producers,
         consumers,
         groupBytes,
         partitionReplicas,
-        most);
+        limit);
   }
 
-  /** Returns this budget with other bounds for the producer state and the number of producers. */
-  public MemoryBudget withProducers(long bytes, int most) {
+  /** Returns a copy with the given limits on producer state size and producer count. */
+  public MemoryBudget withProducers(long bytes, int limit) {
     return new MemoryBudget(
         connections,
         requestBytes,
-        answerBytes,
+        responseBytes,
         bytes,
-        most,
+        limit,
         consumers,
         groupBytes,
         partitionReplicas,
         brokers);
   }
 
-  /** Returns this budget with other bounds for consumers and their groups. */
-  public MemoryBudget withConsumers(int most, long bytes) {
+  /** Returns a copy with the given limits on consumer count and group state size. */
+  public MemoryBudget withConsumers(int limit, long bytes) {
     return new MemoryBudget(
         connections,
         requestBytes,
-        answerBytes,
+        responseBytes,
         producerBytes,
         producers,
-        most,
+        limit,
         bytes,
         partitionReplicas,
         brokers);
   }
 
-  /** Returns this budget with another bound for replicas of partitions. */
-  public MemoryBudget withPartitionReplicas(int most) {
+  /** Returns a copy with the given partition replica limit. */
+  public MemoryBudget withPartitionReplicas(int limit) {
     return new MemoryBudget(
         connections,
         requestBytes,
-        answerBytes,
+        responseBytes,
         producerBytes,
         producers,
         consumers,
         groupBytes,
-        most,
+        limit,
         brokers);
   }
 }

@@ -5,71 +5,72 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A part of the heap from which requests take bytes and to which they give them back. The number of
- * bytes held is an estimate that is never too low. Thread-safe.
+ * A heap quota from which requests reserve memory. The pool only does accounting and allocates
+ * nothing; reservations are estimates that never understate actual usage. Thread-safe.
  */
 public final class MemoryPool {
-  /** The pause between attempts, before each of which {@link #relief} has to run again. */
-  private static final long PAUSE_NANOS = Duration.ofMillis(10).toNanos();
+  /** Interval between reservation attempts. {@link #reclaimer} has to run before each retry. */
+  private static final long RETRY_INTERVAL_NANOS = Duration.ofMillis(10).toNanos();
 
   private final long limitBytes;
-  private final Runnable relief;
-  private final AtomicLong takenBytes = new AtomicLong();
+  private final Runnable reclaimer;
+  private final AtomicLong reservedBytes = new AtomicLong();
 
-  /** Creates a share of this many bytes. */
+  /** Creates a pool with the given capacity. */
   public MemoryPool(long limitBytes) {
     this(limitBytes, () -> {});
   }
 
   /**
-   * Creates a share of this many bytes.
+   * Creates a pool with the given capacity.
    *
-   * @param relief makes a holder give back unused bytes; called repeatedly while others wait
+   * @param reclaimer makes a current holder release unused memory; called repeatedly by waiting
+   *     threads
    */
-  public MemoryPool(long limitBytes, Runnable relief) {
+  public MemoryPool(long limitBytes, Runnable reclaimer) {
     this.limitBytes = limitBytes;
-    this.relief = relief;
+    this.reclaimer = reclaimer;
   }
 
-  /** Takes this many bytes; returns false and takes nothing if too few are left. */
-  public boolean tryTake(long bytes) {
-    if (takenBytes.addAndGet(bytes) <= limitBytes) {
+  /** Reserves memory without blocking. Returns false and reserves nothing if not enough is free. */
+  public boolean tryReserve(long bytes) {
+    if (reservedBytes.addAndGet(bytes) <= limitBytes) {
       return true;
     }
-    takenBytes.addAndGet(-bytes);
+    reservedBytes.addAndGet(-bytes);
     return false;
   }
 
   /**
-   * Takes this many bytes and waits for them if necessary.
+   * Reserves memory, blocking until enough is free.
    *
-   * @return whether the bytes were taken. This fails if they are not free in time or exceed the
-   *     whole share. An interrupt also ends the wait, and the thread stays interrupted
+   * @return false if the timeout expires, the amount exceeds the pool's capacity, or the wait is
+   *     interrupted. The interrupt status is preserved
    */
-  public boolean take(long bytes, Duration patience) {
-    if (tryTake(bytes)) {
+  public boolean reserve(long bytes, Duration timeout) {
+    if (tryReserve(bytes)) {
       return true;
     }
     long startNanos = System.nanoTime();
     while (bytes <= limitBytes
-        && System.nanoTime() - startNanos < patience.toNanos()
+        && System.nanoTime() - startNanos < timeout.toNanos()
         && !Thread.currentThread().isInterrupted()) {
-      relief.run();
-      LockSupport.parkNanos(PAUSE_NANOS);
-      if (tryTake(bytes)) {
+      reclaimer.run();
+      LockSupport.parkNanos(RETRY_INTERVAL_NANOS);
+      if (tryReserve(bytes)) {
         return true;
       }
     }
     return false;
   }
 
-  /** Gives back bytes that were taken. */
-  public void give(long bytes) {
-    takenBytes.addAndGet(-bytes);
+  /** Releases previously reserved memory. */
+  public void release(long bytes) {
+    reservedBytes.addAndGet(-bytes);
   }
 
-  /** Returns the number of bytes that are taken. */
-  public long takenBytes() {
-    return takenBytes.get();
+  /** Returns the number of bytes currently reserved. */
+  public long reservedBytes() {
+    return reservedBytes.get();
   }
 }

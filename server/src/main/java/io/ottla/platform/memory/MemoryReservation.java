@@ -3,81 +3,86 @@ package io.ottla.platform.memory;
 import java.time.Duration;
 
 /**
- * The memory that one request holds of a share. It is given back at the end of the request,
- * whatever the outcome. Thread-safe.
+ * The memory that one request has reserved from a {@link MemoryPool}. It is released when the
+ * request ends, whatever the outcome. Thread-safe.
  *
- * <p>A closed claim holds nothing, and {@link #tryTake} always succeeds. Threads that still work
- * for the ended request drop their data.
+ * <p>After {@link #close}, the reservation stays empty and {@link #tryReserve} always succeeds.
+ * Threads that are still working on the finished request discard their data.
  */
 public final class MemoryReservation implements AutoCloseable {
-  private final MemoryPool share;
-  private long takenBytes;
+  private final MemoryPool pool;
+  private long reservedBytes;
   private boolean closed;
 
-  /** Creates a claim that holds nothing yet. */
-  public MemoryReservation(MemoryPool share) {
-    this.share = share;
+  /** Creates an empty reservation. */
+  public MemoryReservation(MemoryPool pool) {
+    this.pool = pool;
   }
 
-  /** Returns a claim on a share without a bound, for callers that hold one answer at a time. */
+  /** Returns a reservation on an unlimited pool, for callers that hold one response at a time. */
   public static MemoryReservation unbounded() {
     return new MemoryReservation(new MemoryPool(Long.MAX_VALUE));
   }
 
-  /** Takes this many bytes; returns false and takes nothing if too few are left. */
-  public synchronized boolean tryTake(long bytes) {
+  /**
+   * Reserves more memory without blocking. Returns false and reserves nothing if not enough is
+   * free.
+   */
+  public synchronized boolean tryReserve(long bytes) {
     if (closed) {
       return true;
     }
-    boolean taken = share.tryTake(bytes);
-    takenBytes += taken ? bytes : 0;
-    return taken;
+    boolean reserved = pool.tryReserve(bytes);
+    reservedBytes += reserved ? bytes : 0;
+    return reserved;
   }
 
-  /** Takes this many bytes and waits for them if necessary: see {@link MemoryPool#take}. */
-  public boolean take(long bytes, Duration patience) {
-    if (!share.take(bytes, patience)) {
+  /** Reserves more memory, blocking and failing like {@link MemoryPool#reserve}. */
+  public boolean reserve(long bytes, Duration timeout) {
+    if (!pool.reserve(bytes, timeout)) {
       return false;
     }
     synchronized (this) {
       if (closed) {
-        share.give(bytes);
+        pool.release(bytes);
       } else {
-        takenBytes += bytes;
+        reservedBytes += bytes;
       }
     }
     return true;
   }
 
-  /** Takes the bytes that are missing to hold at least this many; waits like {@link #take}. */
-  public boolean holdAtLeast(long bytes, Duration patience) {
-    long missingBytes = bytes - takenBytes();
-    return missingBytes <= 0 || take(missingBytes, patience);
+  /**
+   * Grows the reservation to at least the given size, blocking and failing like {@link #reserve}.
+   */
+  public boolean ensureReserved(long bytes, Duration timeout) {
+    long missingBytes = bytes - reservedBytes();
+    return missingBytes <= 0 || reserve(missingBytes, timeout);
   }
 
-  /** Returns the number of bytes that the claim holds. */
-  public synchronized long takenBytes() {
-    return takenBytes;
+  /** Returns the current size of the reservation. */
+  public synchronized long reservedBytes() {
+    return reservedBytes;
   }
 
-  /** Gives back a part of the bytes. */
-  public synchronized void give(long bytes) {
+  /** Releases part of the reservation. */
+  public synchronized void release(long bytes) {
     if (!closed) {
-      takenBytes -= bytes;
-      share.give(bytes);
+      reservedBytes -= bytes;
+      pool.release(bytes);
     }
   }
 
-  /** Gives back all bytes; more may be taken afterwards. */
-  public synchronized void giveAll() {
-    share.give(takenBytes);
-    takenBytes = 0;
+  /** Releases all reserved memory. The reservation remains usable. */
+  public synchronized void releaseAll() {
+    pool.release(reservedBytes);
+    reservedBytes = 0;
   }
 
-  /** Gives back all bytes and closes the claim. */
+  /** Releases all reserved memory and closes the reservation. */
   @Override
   public synchronized void close() {
-    giveAll();
+    releaseAll();
     closed = true;
   }
 }

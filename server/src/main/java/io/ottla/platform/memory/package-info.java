@@ -1,7 +1,7 @@
 /**
- * The division of the heap among the kinds of data that clients can make the server hold. Any
- * package may use this one; it depends on none of them. {@code docs/internals/bounds.md} lists
- * every share with its refusal.
+ * Divides the heap among the kinds of data that clients can make the server retain. Any package may
+ * use this one; it depends on no other. {@code docs/internals/bounds.md} lists each limit and the
+ * error returned when it is exceeded.
  */
 @NullMarked
 package io.ottla.platform.memory;

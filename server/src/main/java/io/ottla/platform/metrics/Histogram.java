@@ -4,11 +4,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Counts values by their size. Values are whole numbers of a small unit, such as nanoseconds or
- * bytes. Thread-safe; adding a value takes no lock.
+ * A histogram with fixed buckets. Values are integers in a small unit, such as nanoseconds or
+ * bytes. Thread-safe; adding a value is lock-free.
  */
 public final class Histogram {
-  private static final long[] TIMES_MICROS = {
+  private static final long[] LATENCY_BOUNDS_MICROS = {
     100,
     250,
     500,
@@ -30,9 +30,7 @@ public final class Histogram {
 
   private final long[] bounds;
 
-  /**
-   * The number of values up to each bound and above the bound before; the last one has the rest.
-   */
+  /** Non-cumulative count per bucket. The last bucket holds the values above the highest bound. */
   private final LongAdder[] counts;
 
   private final LongAdder sum = new LongAdder();
@@ -45,33 +43,33 @@ public final class Histogram {
     }
   }
 
-  /** Creates a histogram of times in nanoseconds, with bounds from 0.1 ms to 30 s. */
+  /** Creates a histogram of durations in nanoseconds, with bucket bounds from 0.1 ms to 30 s. */
   public static Histogram ofNanos() {
-    long[] bounds = new long[TIMES_MICROS.length];
+    long[] bounds = new long[LATENCY_BOUNDS_MICROS.length];
     for (int i = 0; i < bounds.length; i++) {
-      bounds[i] = TimeUnit.MICROSECONDS.toNanos(TIMES_MICROS[i]);
+      bounds[i] = TimeUnit.MICROSECONDS.toNanos(LATENCY_BOUNDS_MICROS[i]);
     }
     return new Histogram(bounds);
   }
 
   /**
-   * Creates a histogram whose bounds grow by a factor.
+   * Creates a histogram with exponentially growing bucket bounds.
    *
-   * @param first the lowest bound, at least 1
-   * @param factor at least 2
-   * @param bounds the number of bounds
+   * @param firstBound upper bound of the first bucket, at least 1
+   * @param factor ratio between consecutive bounds, at least 2
+   * @param boundCount number of buckets, excluding the overflow bucket
    */
-  public static Histogram growing(long first, int factor, int bounds) {
-    long[] all = new long[bounds];
-    long next = first;
-    for (int i = 0; i < bounds; i++) {
-      all[i] = next;
-      next *= factor;
+  public static Histogram exponential(long firstBound, int factor, int boundCount) {
+    long[] bounds = new long[boundCount];
+    long nextBound = firstBound;
+    for (int i = 0; i < boundCount; i++) {
+      bounds[i] = nextBound;
+      nextBound *= factor;
     }
-    return new Histogram(all);
+    return new Histogram(bounds);
   }
 
-  /** Adds a value. */
+  /** Records a value. */
   public void add(long value) {
     int i = 0;
     while (i < bounds.length && value > bounds[i]) {
@@ -81,29 +79,29 @@ public final class Histogram {
     sum.add(value);
   }
 
-  /** Adds the time since {@code startNanos}, which is a value of {@link System#nanoTime}. */
+  /** Records the time elapsed since {@code startNanos}, a {@link System#nanoTime} reading. */
   public void addSince(long startNanos) {
     add(System.nanoTime() - startNanos);
   }
 
   /**
-   * Returns the counts at this moment. A value that is being added may be in the counts and not yet
-   * in the sum.
+   * Returns the current counts. The snapshot is not atomic: a concurrently added value may appear
+   * in the counts but not yet in the sum.
    */
   public Snapshot snapshot() {
-    long[] now = new long[counts.length];
-    for (int i = 0; i < now.length; i++) {
-      now[i] = counts[i].sum();
+    long[] bucketCounts = new long[counts.length];
+    for (int i = 0; i < bucketCounts.length; i++) {
+      bucketCounts[i] = counts[i].sum();
     }
-    return new Snapshot(bounds.clone(), now, sum.sum());
+    return new Snapshot(bounds.clone(), bucketCounts, sum.sum());
   }
 
   /**
-   * The counts of a histogram at one moment.
+   * A point-in-time copy of a histogram.
    *
-   * @param bounds the highest value of each count but the last, which has none
-   * @param counts the number of values in each range
-   * @param sum the sum of all values
+   * @param bounds inclusive upper bound of each bucket except the last, which is unbounded
+   * @param counts non-cumulative number of values in each bucket
+   * @param sum sum of all values
    */
   @SuppressWarnings("ArrayRecordComponent")
   public record Snapshot(long[] bounds, long[] counts, long sum) {}

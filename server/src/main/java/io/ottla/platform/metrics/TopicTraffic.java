@@ -7,26 +7,26 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
 
 /**
- * Counts events and their bytes by topic. At most {@link #MOST_TOPICS} topics have counts of their
- * own; all others share one. Thread-safe; counting takes no lock.
+ * Counts events and bytes per topic. Up to {@link #MAX_TOPICS} topics are tracked individually; the
+ * rest share one set of counters. Thread-safe; counting is lock-free.
  */
 public final class TopicTraffic {
-  /** The largest number of topics that have counts of their own. */
-  public static final int MOST_TOPICS = 1_000;
+  /** Maximum number of individually tracked topics. */
+  public static final int MAX_TOPICS = 1_000;
 
   private final Map<UUID, TrafficCounts> topics = new ConcurrentHashMap<>();
   private final TrafficCounts others = new TrafficCounts();
 
-  /** The counts of one topic, or of several together. Thread-safe. */
+  /** The counters of one topic, or the combined counters of several. Thread-safe. */
   public static final class TrafficCounts {
     private final LongAdder events = new LongAdder();
     private final LongAdder bytes = new LongAdder();
 
     private TrafficCounts() {}
 
-    private void add(long moreEvents, long moreBytes) {
-      events.add(moreEvents);
-      bytes.add(moreBytes);
+    private void add(long eventCount, long byteCount) {
+      events.add(eventCount);
+      bytes.add(byteCount);
     }
 
     /** The number of events. */
@@ -34,35 +34,35 @@ public final class TopicTraffic {
       return events.sum();
     }
 
-    /** The number of bytes of the events' keys, values and headers, uncompressed. */
+    /** The total uncompressed size of the events' keys, values and headers. */
     public long bytes() {
       return bytes.sum();
     }
   }
 
-  /** Adds events of a topic. */
+  /** Records traffic for a topic. */
   public void add(UUID topicId, long events, long bytes) {
     TrafficCounts counts = topics.get(topicId);
-    (counts == null ? begin(topicId) : counts).add(events, bytes);
+    (counts == null ? register(topicId) : counts).add(events, bytes);
   }
 
-  private TrafficCounts begin(UUID topicId) {
-    return topics.size() < MOST_TOPICS
+  private TrafficCounts register(UUID topicId) {
+    return topics.size() < MAX_TOPICS
         ? topics.computeIfAbsent(topicId, _ -> new TrafficCounts())
         : others;
   }
 
-  /** Forgets the counts of all topics but these. Another topic may then have counts of its own. */
-  public void keepOnly(Predicate<UUID> topicExists) {
+  /** Removes the counters of deleted topics, which frees their slots for other topics. */
+  public void retainTopics(Predicate<UUID> topicExists) {
     topics.keySet().removeIf(topicExists.negate());
   }
 
-  /** Returns the counts by topic. The counts go on, but no topic is added. */
+  /** Returns the counters by topic id. The map is a copy, but the counters in it are live. */
   public Map<UUID, TrafficCounts> topics() {
     return Map.copyOf(topics);
   }
 
-  /** Returns the counts of all topics that have none of their own. */
+  /** Returns the combined counters of all topics that are not tracked individually. */
   public TrafficCounts others() {
     return others;
   }

@@ -1,6 +1,6 @@
 package io.ottla.platform.result;
 
-/** The certainty with which a refusal tells that its events are not in the log. */
+/** Whether the events of a failed request may have reached the log. */
 public enum Appended {
   /** Nothing was or will be appended. */
   NO,

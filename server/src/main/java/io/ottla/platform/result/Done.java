@@ -1,6 +1,6 @@
 package io.ottla.platform.result;
 
-/** The answer of a use case that returns no value. */
+/** The result value of a service call that has nothing to return. */
 public enum Done {
   DONE
 }

@@ -1,6 +1,6 @@
 package io.ottla.platform.result;
 
-/** The reasons for which a use case refuses a request. */
+/** The reasons why a service can reject a request. */
 public enum ErrorCode {
   INVALID_REQUEST(false),
   FORBIDDEN(false),
@@ -53,9 +53,9 @@ public enum ErrorCode {
   TOO_MANY_DELAYED(true),
   NOT_ASSIGNED(false),
   POSITION_LOST(false),
-  /** A transaction's input is committed already, so it publishes nothing. */
+  /** The transaction's input is already committed, so nothing is published. */
   ALREADY_COMMITTED(false),
-  /** The lease that a transaction accepts no longer holds all its events. */
+  /** The lease that the transaction acknowledges no longer covers all of its events. */
   LEASE_LOST(false),
   /** The transactional id has no open transaction. */
   TRANSACTION_NOT_FOUND(false),

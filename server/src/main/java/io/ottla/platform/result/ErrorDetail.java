@@ -5,44 +5,45 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
 
-/** A fact that a refusal states for programs. Immutable. */
+/** A machine-readable attribute of a {@link ServiceError}. Immutable. */
 public sealed interface ErrorDetail {
-  /** The field of the request that is to blame, by the name that callers know. */
+  /** The request field that caused the error, by its public name. */
   record Field(String name) implements ErrorDetail {}
 
-  /** The index of the element that is to blame, in the list that the request has. */
+  /** The index of the offending element in the request's list. */
   record Index(int index) implements ErrorDetail {}
 
-  /** The id of the event that is to blame. */
+  /** The id of the offending event. */
   record Id(String id) implements ErrorDetail {}
 
-  /** The names of the clusters of which the request must name one. */
+  /** The names of the available clusters, one of which the request must specify. */
   record Candidates(List<String> clusters) implements ErrorDetail {
     public Candidates {
       clusters = List.copyOf(clusters);
     }
   }
 
-  /** The number of the partition that is to blame. */
+  /** The partition that caused the error. */
   record Partition(int partition) implements ErrorDetail {}
 
-  /** The protocol that the group follows. */
+  /** The protocol that the group uses. */
   record Protocol(String name) implements ErrorDetail {}
 
-  /** The first offset that the partition still has. */
+  /** The partition's log start offset. */
   record StartOffset(long offset) implements ErrorDetail {}
 
-  /** The offset that the partition's next record will get. */
+  /** The partition's log end offset, which its next record will get. */
   record EndOffset(long offset) implements ErrorDetail {}
 
   /** The number of seconds, at least 1, after which the same request may succeed. */
   record RetryAfter(int seconds) implements ErrorDetail {}
 
   /**
-   * Another node must answer, and nothing was done here but what this says. Clients never see it.
+   * The request must be forwarded to another node. It had no local effect, except possibly
+   * registering a consumer. Never exposed to clients.
    *
-   * @param node returns the node that coordinates the request's group now
-   * @param consumer the consumer that was registered for the request
+   * @param node supplies the node that currently coordinates the request's group
+   * @param consumer the consumer that was registered for the request, if any
    */
-  record OfOtherNode(Supplier<OptionalInt> node, OptionalLong consumer) implements ErrorDetail {}
+  record ForwardToNode(Supplier<OptionalInt> node, OptionalLong consumer) implements ErrorDetail {}
 }

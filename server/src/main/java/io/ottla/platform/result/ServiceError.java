@@ -5,107 +5,106 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The reason for which a use case refused a request. Immutable.
+ * Describes why a service rejected a request. Immutable.
  *
  * @param code the stable, machine-readable code
- * @param detail one sentence for a person, with the values that matter; never a class name, a path
- *     outside the data directories or a stack trace
- * @param appended the state of the events, if the request was to append events
- * @param facts what programs are told beside the code, in order; at most one fact of each type
+ * @param detail one human-readable sentence with the relevant values; never contains a class name,
+ *     a path outside the data directories or a stack trace
+ * @param appended whether the events may have reached the log; empty unless the request appends
+ *     events
+ * @param attributes additional machine-readable attributes, in order; at most one of each type
  */
 public record ServiceError(
-    ErrorCode code, String detail, Optional<Appended> appended, List<ErrorDetail> facts) {
-  /**
-   * The largest number of characters of a caller's text that a message repeats. Every legal name
-   * fits.
-   */
-  private static final int MAX_REPEATED_CHARS = 250;
+    ErrorCode code, String detail, Optional<Appended> appended, List<ErrorDetail> attributes) {
+  /** Maximum length of client input that is echoed in a message. Every valid name fits. */
+  private static final int MAX_ECHOED_CHARS = 250;
 
   /**
-   * The time after which to repeat a request that met a passing state, such as an election or a
-   * full queue. Most such states end within a second, which is also the shortest time that callers
-   * can be told.
+   * Retry delay after a transient condition, such as an election or a full queue. Most clear within
+   * a second, which is also the shortest delay that can be reported to clients.
    */
-  private static final int SOON_SECONDS = 1;
+  private static final int TRANSIENT_RETRY_SECONDS = 1;
 
   public ServiceError {
-    facts = List.copyOf(facts);
+    attributes = List.copyOf(attributes);
   }
 
-  /** Returns a caller's text as messages repeat it, cut if it is longer than any legal name. */
-  public static String repeated(String given) {
-    if (given.length() <= MAX_REPEATED_CHARS) {
-      return given;
+  /**
+   * Prepares client input for use in a message, truncating it if it is longer than any valid name.
+   */
+  public static String abbreviate(String input) {
+    if (input.length() <= MAX_ECHOED_CHARS) {
+      return input;
     }
-    boolean halves = Character.isHighSurrogate(given.charAt(MAX_REPEATED_CHARS - 1));
-    return given.substring(0, MAX_REPEATED_CHARS - (halves ? 1 : 0)) + "…";
+    boolean splitsSurrogatePair = Character.isHighSurrogate(input.charAt(MAX_ECHOED_CHARS - 1));
+    return input.substring(0, MAX_ECHOED_CHARS - (splitsSurrogatePair ? 1 : 0)) + "…";
   }
 
-  /** Returns a refusal without facts. */
+  /** Returns an error without attributes. */
   public static ServiceError of(ErrorCode code, String detail) {
     return new ServiceError(code, detail, Optional.empty(), List.of());
   }
 
-  /** Returns this refusal with one more fact, which replaces an earlier one of its type. */
-  public ServiceError with(ErrorDetail fact) {
-    List<ErrorDetail> all = new ArrayList<>(facts);
-    all.removeIf(earlier -> earlier.getClass() == fact.getClass());
-    all.add(fact);
-    return new ServiceError(code, detail, appended, all);
+  /** Returns a copy with the given attribute, replacing any existing attribute of the same type. */
+  public ServiceError with(ErrorDetail attribute) {
+    List<ErrorDetail> updated = new ArrayList<>(attributes);
+    updated.removeIf(existing -> existing.getClass() == attribute.getClass());
+    updated.add(attribute);
+    return new ServiceError(code, detail, appended, updated);
   }
 
-  /** Returns this refusal with the field that is to blame. */
+  /** Returns a copy that identifies the offending request field. */
   public ServiceError inField(String field) {
     return with(new ErrorDetail.Field(field));
   }
 
-  /** Returns this refusal with the index of the element that is to blame. */
+  /** Returns a copy that identifies the offending element by its index. */
   public ServiceError atIndex(int index) {
     return with(new ErrorDetail.Index(index));
   }
 
-  /** Returns this refusal with the time after which the same request may succeed. */
+  /** Returns a copy with the delay after which a retry may succeed. */
   public ServiceError retryAfterSeconds(int seconds) {
     return with(new ErrorDetail.RetryAfter(seconds));
   }
 
-  /** Returns this refusal with the note that the same request may succeed within a moment. */
+  /** Returns a copy with the one-second retry delay for transient conditions. */
   public ServiceError retrySoon() {
-    return retryAfterSeconds(SOON_SECONDS);
+    return retryAfterSeconds(TRANSIENT_RETRY_SECONDS);
   }
 
-  /** Returns a refusal of a request with a bad value in this field. */
+  /** Returns an error for an invalid value in the given request field. */
   public static ServiceError invalid(String field, String detail) {
     return of(ErrorCode.INVALID_REQUEST, detail).inField(field);
   }
 
-  /** Returns a refusal of a request that names a partition which the topic does not have. */
+  /** Returns an error for a partition that does not exist in the topic. */
   public static ServiceError partitionOutOfRange(String topic, int partitions, int partition) {
     return of(
             ErrorCode.PARTITION_OUT_OF_RANGE,
-            "topic %s has the partitions 0 to %d, not %d"
+            "topic %s has partitions 0 to %d; partition %d does not exist"
                 .formatted(topic, partitions - 1, partition))
         .inField("partition");
   }
 
-  /** Returns a refusal because a disk has no space for the request. */
-  public static ServiceError diskFull(String shortage) {
-    return of(ErrorCode.DISK_FULL, shortage).retrySoon();
+  /** Returns a retriable error for insufficient disk space. */
+  public static ServiceError diskFull(String detail) {
+    return of(ErrorCode.DISK_FULL, detail).retrySoon();
   }
 
-  /** Returns this refusal with the note that nothing was or will be appended. */
+  /** Returns a copy that guarantees that nothing was or will be appended. */
   public ServiceError notAppended() {
-    return new ServiceError(code, detail, Optional.of(Appended.NO), facts);
+    return new ServiceError(code, detail, Optional.of(Appended.NO), attributes);
   }
 
-  /** Returns this refusal with the note that the events may have been appended. */
-  public ServiceError perhapsAppended() {
-    return new ServiceError(code, detail, Optional.of(Appended.UNKNOWN), facts);
+  /** Returns a copy that indicates that the events may have been appended. */
+  public ServiceError possiblyAppended() {
+    return new ServiceError(code, detail, Optional.of(Appended.UNKNOWN), attributes);
   }
 
-  /** Returns whether this field is to blame. */
+  /** Returns whether the given request field caused the error. */
   public boolean isInField(String field) {
-    return facts.contains(new ErrorDetail.Field(field));
+    return attributes.contains(new ErrorDetail.Field(field));
   }
 
   /** Returns whether the events may have been appended. */
@@ -113,8 +112,8 @@ public record ServiceError(
     return appended.equals(Optional.of(Appended.UNKNOWN));
   }
 
-  /** Returns whether another node must answer the request. */
-  public boolean isOfOtherNode() {
-    return facts.stream().anyMatch(ErrorDetail.OfOtherNode.class::isInstance);
+  /** Returns whether the request must be forwarded to another node. */
+  public boolean requiresForwarding() {
+    return attributes.stream().anyMatch(ErrorDetail.ForwardToNode.class::isInstance);
   }
 }

@@ -2,34 +2,38 @@ package io.ottla.platform.result;
 
 import java.util.function.Function;
 
-/** The answer of a use case: a value, or a refusal that the caller can handle. Immutable. */
+/**
+ * The result of a service call: either a value or an error that the caller can handle. Immutable.
+ */
 public sealed interface ServiceResult<T> {
-  /** The use case succeeded. */
+  /** The call succeeded. */
   record Ok<T>(T value) implements ServiceResult<T> {}
 
-  /** The use case was refused. It had no effects except those that the refusal names. */
-  record Refused<T>(ServiceError refusal) implements ServiceResult<T> {}
+  /** The call was rejected. It had no effects other than those that the error reports. */
+  record Rejected<T>(ServiceError error) implements ServiceResult<T> {}
 
-  /** Returns an answer with a value. */
+  /** Returns a successful result. */
   static <T> ServiceResult<T> ok(T value) {
     return new Ok<>(value);
   }
 
-  /** Returns an answer with a refusal without facts. */
-  static <T> ServiceResult<T> refused(ErrorCode code, String detail) {
-    return new Refused<>(ServiceError.of(code, detail));
+  /** Returns a rejection with the given error code and message. */
+  static <T> ServiceResult<T> rejected(ErrorCode code, String detail) {
+    return new Rejected<>(ServiceError.of(code, detail));
   }
 
-  /** Returns an answer with this refusal. */
-  static <T> ServiceResult<T> refused(ServiceError refusal) {
-    return new Refused<>(refusal);
+  /** Returns a rejection with the given error. */
+  static <T> ServiceResult<T> rejected(ServiceError error) {
+    return new Rejected<>(error);
   }
 
-  /** Applies {@code next} to the value; a refusal is returned unchanged. */
+  /**
+   * Applies {@code next} to the value if the call succeeded, and otherwise propagates the error.
+   */
   default <R> ServiceResult<R> then(Function<? super T, ServiceResult<R>> next) {
     return switch (this) {
       case Ok<T>(T value) -> next.apply(value);
-      case Refused<T>(ServiceError refusal) -> new Refused<>(refusal);
+      case Rejected<T>(ServiceError error) -> new Rejected<>(error);
     };
   }
 

@@ -1,6 +1,6 @@
 /**
- * Answers of use cases: a value or a {@link io.ottla.platform.result.ServiceError} with a code.
- * Every other package may use this one; it depends on none of them.
+ * Results of service calls: either a value or a {@link io.ottla.platform.result.ServiceError} with
+ * an error code. Any package may use this one; it depends on no other.
  */
 @NullMarked
 package io.ottla.platform.result;

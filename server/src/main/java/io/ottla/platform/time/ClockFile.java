@@ -13,27 +13,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file in which a cluster's {@link ClockHistory} is kept.
+ * The file that stores a cluster's {@link ClockHistory}.
  *
  * <pre>{@code
  *  0  version    i8     1
- *  1  crc        i32    CRC-32C of all that follows
+ *  1  crc        i32    CRC-32C of all following bytes
  *  5  guardedMs  i64
  * 13  wallMs     i64
- * 21  gaps       i32    how many follow: fromMs i64, toMs i64, stoodMs i64, refuted i8
+ * 21  gapCount   i32    then, per gap: fromMs i64, toMs i64, confirmedMs i64, invalidated i8
  * }</pre>
  *
- * A missing or damaged file counts as no history; then old data is only deleted later. Immutable;
- * one thread at a time writes.
+ * <p>A missing or corrupt file is treated as no history, which only delays the deletion of old
+ * data. Immutable; only one thread may write the file at a time.
  */
 public record ClockFile(Disk disk, Path path) {
   private static final Logger LOG = LoggerFactory.getLogger(ClockFile.class);
   private static final byte VERSION = 1;
-  private static final int HEAD_BYTES = 5;
-  private static final int FIXED_BYTES = HEAD_BYTES + 2 * Long.BYTES + Integer.BYTES;
+  private static final int HEADER_BYTES = 5;
+  private static final int FIXED_BYTES = HEADER_BYTES + 2 * Long.BYTES + Integer.BYTES;
   private static final int GAP_BYTES = 3 * Long.BYTES + 1;
 
-  /** Reads the history; empty if there is no file or it cannot be read. */
+  /** Reads the history. Returns empty if the file is missing, corrupt or unreadable. */
   public Optional<ClockHistory> read() {
     try {
       if (!disk.exists(path)) {
@@ -41,11 +41,12 @@ public record ClockFile(Disk disk, Path path) {
       }
       Optional<ClockHistory> history = parse(ByteBuffer.wrap(disk.readAll(path)));
       if (history.isEmpty()) {
-        LOG.warn("clock file is damaged: file={}; what is old is deleted later for it", path);
+        LOG.warn("clock file is corrupt, deletion of expired data will be delayed: file={}", path);
       }
       return history;
     } catch (IOException e) {
-      LOG.warn("clock file cannot be read: file={}; what is old is deleted later", path, e);
+      LOG.warn(
+          "cannot read clock file, deletion of expired data will be delayed: file={}", path, e);
       return Optional.empty();
     }
   }
@@ -55,12 +56,12 @@ public record ClockFile(Disk disk, Path path) {
       return Optional.empty();
     }
     try {
-      in.position(HEAD_BYTES);
+      in.position(HEADER_BYTES);
       long guardedMs = in.getLong();
       long wallMs = in.getLong();
-      int count = in.getInt();
+      int gapCount = in.getInt();
       List<Gap> gaps = new ArrayList<>();
-      for (int i = 0; i < count; i++) {
+      for (int i = 0; i < gapCount; i++) {
         gaps.add(new Gap(in.getLong(), in.getLong(), in.getLong(), in.get() != 0));
       }
       return Optional.of(new ClockHistory(guardedMs, wallMs, gaps));
@@ -71,7 +72,7 @@ public record ClockFile(Disk disk, Path path) {
 
   private static int crcOf(ByteBuffer file) {
     CRC32C crc = new CRC32C();
-    crc.update(file.duplicate().position(HEAD_BYTES));
+    crc.update(file.duplicate().position(HEADER_BYTES));
     return (int) crc.getValue();
   }
 
@@ -81,8 +82,8 @@ public record ClockFile(Disk disk, Path path) {
     out.put(VERSION).putInt(0);
     out.putLong(history.guardedMs()).putLong(history.wallMs()).putInt(history.gaps().size());
     for (Gap gap : history.gaps()) {
-      out.putLong(gap.fromMs()).putLong(gap.toMs()).putLong(gap.stoodMs());
-      out.put((byte) (gap.refuted() ? 1 : 0));
+      out.putLong(gap.fromMs()).putLong(gap.toMs()).putLong(gap.confirmedMs());
+      out.put((byte) (gap.invalidated() ? 1 : 0));
     }
     out.flip();
     out.putInt(1, crcOf(out));

@@ -1,24 +1,26 @@
 package io.ottla.platform.time;
 
 /**
- * A stretch of guarded time that no process has watched, measured by the wall clock. Either the
- * server was off, or the wall clock was set. Immutable.
+ * An interval of {@link GuardedClock} time that was measured only by the wall clock, not by a
+ * running process. Either the server was down or the wall clock was adjusted. Immutable.
  *
- * @param fromMs the start; {@link Long#MIN_VALUE} if nothing before {@code toMs} was watched
+ * @param fromMs the start, or {@link Long#MIN_VALUE} if there is no history before {@code toMs}
  * @param toMs the end, exclusive
- * @param stoodMs the time for which the wall clock has confirmed the gap, in earlier processes
- * @param refuted whether the wall clock has gone back since; a refuted gap never counts
+ * @param confirmedMs how long earlier processes have run since the gap without the wall clock
+ *     moving backwards
+ * @param invalidated whether the wall clock has since moved backwards, in which case the gap never
+ *     counts towards an age
  */
-public record Gap(long fromMs, long toMs, long stoodMs, boolean refuted) {
+public record Gap(long fromMs, long toMs, long confirmedMs, boolean invalidated) {
   /**
-   * Returns the part of the gap that lies after this moment. The moment must not be so early that
+   * Returns the length of the part of the gap after {@code atMs}, which must not be so early that
    * the difference overflows.
    */
-  long behindMs(long atMs) {
+  long lengthAfterMs(long atMs) {
     return atMs >= toMs ? 0 : toMs - Math.max(fromMs, atMs);
   }
 
-  /** Returns the length of the gap; {@link Long#MAX_VALUE} if it has no beginning. */
+  /** Returns the length of the gap, or {@link Long#MAX_VALUE} if its start is unbounded. */
   long lengthMs() {
     return fromMs == Long.MIN_VALUE ? Long.MAX_VALUE : toMs - fromMs;
   }

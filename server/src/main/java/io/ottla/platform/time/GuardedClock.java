@@ -11,26 +11,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A clock that decides which data is old enough to be deleted, and that gives entries their time.
- * While a process runs, it follows the monotonic clock, so changes of the wall clock have no
- * effect. Only the time during which no process ran comes from the wall clock, and this time is
- * believed slowly.
+ * A clock for retention decisions and entry timestamps that is protected against wall-clock jumps.
+ * While the process runs, it follows the monotonic clock. Only downtime is measured with the wall
+ * clock, and it is trusted only after a confirmation period.
  *
- * <h2>The rule</h2>
+ * <h2>Downtime</h2>
  *
- * The clock starts at the end of the previous process, plus the time that has passed since by the
- * wall clock. This stretch is a {@link Gap}. A gap of up to a minute counts in {@link #ageMs} at
- * once. A longer gap counts only after the wall clock has confirmed it for a hundredth of its
- * length, and for at least ten minutes. If the wall clock falls more than a minute behind the time
- * measured since the start, the gap is refuted and never counts. Without a history, all time before
- * the start is one gap. Its length is then measured from the moment whose age is asked for.
+ * The clock starts at the time saved by the previous process, plus the wall-clock time elapsed
+ * since then. That interval is a {@link Gap}. A gap of up to one minute counts towards {@link
+ * #ageMs} immediately. A longer gap counts only after the server has run for 1% of the gap's
+ * length, and for at least ten minutes. If the wall clock meanwhile falls more than one minute
+ * behind the monotonic clock, the gap is invalidated and never counts.
  *
- * <h2>Always true</h2>
+ * <p>Without a history, all time before startup is a single gap, whose length is measured from the
+ * timestamp passed to {@link #ageMs}.
  *
- * The time {@link #millis} never goes back, in this process and, with a history, from one process
- * to the next. The age {@link #ageMs} is never more than the time that processes have watched
- * since, plus the believed gaps. Entries of this process are newer than all gaps, so their age is
- * exactly the watched time.
+ * <h2>Invariants</h2>
+ *
+ * {@link #millis} never decreases within a process or, given a history, across restarts. {@link
+ * #ageMs} never exceeds the total uptime since the timestamp plus the trusted gaps. Entries written
+ * by this process are newer than all gaps, so their age is exactly the elapsed monotonic time.
  *
  * <h2>Threads</h2>
  *
@@ -39,15 +39,15 @@ import org.slf4j.LoggerFactory;
 public final class GuardedClock implements InstantSource {
   private static final Logger LOG = LoggerFactory.getLogger(GuardedClock.class);
 
-  /** The largest deviation of the wall clock that is ignored. */
-  private static final long SMALL_MS = Duration.ofMinutes(1).toMillis();
+  /** Wall-clock deviations up to this size are ignored. */
+  private static final long TOLERANCE_MS = Duration.ofMinutes(1).toMillis();
 
-  private static final long LEAST_STANDING_MS = Duration.ofMinutes(10).toMillis();
-  private static final long STANDING_PART = 100;
-  private static final int MOST_GAPS = 64;
+  private static final long MIN_CONFIRMATION_MS = Duration.ofMinutes(10).toMillis();
+  private static final long CONFIRMATION_DIVISOR = 100;
+  private static final int MAX_GAPS = 64;
 
-  /** The earliest time that is used in calculations; sums with it do not overflow. */
-  private static final long EARLIEST_MS = Long.MIN_VALUE / 8;
+  /** Timestamps are clamped to this lower bound to avoid overflow. */
+  private static final long MIN_TIME_MS = Long.MIN_VALUE / 8;
 
   private final TimeSource time;
   private final long startNanos;
@@ -64,54 +64,54 @@ public final class GuardedClock implements InstantSource {
     this.gaps = gaps;
   }
 
-  /**
-   * Starts the clock of a new process; {@code history} is the state that the previous process
-   * saved.
-   */
+  /** Starts the clock, resuming from the state saved by the previous process, if any. */
   public static GuardedClock start(TimeSource time, Optional<ClockHistory> history) {
     long wallMs = time.millis();
     if (history.isEmpty()) {
       return new GuardedClock(
           time, wallMs, wallMs, List.of(new Gap(Long.MIN_VALUE, wallMs, 0, false)));
     }
-    ClockHistory before = history.get();
-    long passedMs = wallMs - before.wallMs();
-    long startMs = before.guardedMs() + Math.max(0, passedMs);
-    if (Math.abs(startMs - wallMs) <= SMALL_MS) {
-      startMs = Math.max(before.guardedMs(), wallMs);
+    ClockHistory previous = history.get();
+    long downtimeMs = wallMs - previous.wallMs();
+    long startMs = previous.guardedMs() + Math.max(0, downtimeMs);
+    if (Math.abs(startMs - wallMs) <= TOLERANCE_MS) {
+      startMs = Math.max(previous.guardedMs(), wallMs);
     }
-    List<Gap> gaps = new ArrayList<>(before.gaps());
-    if (passedMs < -SMALL_MS) {
+    List<Gap> gaps = new ArrayList<>(previous.gaps());
+    if (downtimeMs < -TOLERANCE_MS) {
       LOG.warn(
-          "the wall clock has gone back while the server was off: byMs={}; what it said is not"
-              + " believed",
-          -passedMs);
-      gaps.replaceAll(gap -> refuted(gap));
+          "wall clock moved backwards while the server was down, unconfirmed downtime will not"
+              + " count towards retention: byMs={}",
+          -downtimeMs);
+      gaps.replaceAll(gap -> invalidate(gap));
     }
-    if (startMs - before.guardedMs() > SMALL_MS) {
-      gaps.add(new Gap(before.guardedMs(), startMs, 0, false));
+    if (startMs - previous.guardedMs() > TOLERANCE_MS) {
+      gaps.add(new Gap(previous.guardedMs(), startMs, 0, false));
     }
-    return new GuardedClock(time, wallMs, startMs, bounded(gaps));
+    return new GuardedClock(time, wallMs, startMs, mergeExcessGaps(gaps));
   }
 
-  private static Gap refuted(Gap gap) {
-    return new Gap(gap.fromMs(), gap.toMs(), gap.stoodMs(), true);
+  private static Gap invalidate(Gap gap) {
+    return new Gap(gap.fromMs(), gap.toMs(), gap.confirmedMs(), true);
   }
 
-  /** Merges the oldest gaps into one that never counts, so that nothing is deleted too early. */
-  private static List<Gap> bounded(List<Gap> gaps) {
-    List<Gap> bounded = new ArrayList<>(gaps);
-    while (bounded.size() > MOST_GAPS) {
-      Gap first = bounded.removeFirst();
-      Gap second = bounded.removeFirst();
-      bounded.addFirst(new Gap(first.fromMs(), second.toMs(), 0, true));
+  /**
+   * Limits the number of gaps by merging the oldest. The merged gap is invalidated, so that nothing
+   * is deleted too early.
+   */
+  private static List<Gap> mergeExcessGaps(List<Gap> gaps) {
+    List<Gap> merged = new ArrayList<>(gaps);
+    while (merged.size() > MAX_GAPS) {
+      Gap first = merged.removeFirst();
+      Gap second = merged.removeFirst();
+      merged.addFirst(new Gap(first.fromMs(), second.toMs(), 0, true));
     }
-    return bounded;
+    return merged;
   }
 
   @Override
   public long millis() {
-    return startMs + watchedMs();
+    return startMs + uptimeMs();
   }
 
   @Override
@@ -119,114 +119,116 @@ public final class GuardedClock implements InstantSource {
     return Instant.ofEpochMilli(millis());
   }
 
-  /** Returns the wall clock's time, which may jump. Timestamps of events are compared with it. */
+  /** Returns the wall-clock time, which may jump. Event timestamps are compared against it. */
   public long wallMs() {
     return time.millis();
   }
 
-  /** Returns the time since this process started. */
-  private long watchedMs() {
+  /** Returns the monotonic time elapsed since this clock was started. */
+  private long uptimeMs() {
     return TimeUnit.NANOSECONDS.toMillis(time.nanoTime() - startNanos);
   }
 
   /**
-   * Returns the age of a moment, without gaps that are not believed; negative if the moment is in
-   * the future.
+   * Returns the age of a timestamp, excluding untrusted gaps. The age is negative if the timestamp
+   * is in the future.
    *
-   * @param atMs a time of this clock, from this process or an earlier one
+   * @param atMs a reading of this clock, from this process or an earlier one
    */
   public long ageMs(long atMs) {
-    long watchedMs = watchedMs();
-    long ofMs = Math.max(EARLIEST_MS, atMs);
-    long ageMs = startMs + watchedMs - ofMs;
-    if (ofMs >= startMs) {
+    long uptimeMs = uptimeMs();
+    long clampedMs = Math.max(MIN_TIME_MS, atMs);
+    long ageMs = startMs + uptimeMs - clampedMs;
+    if (clampedMs >= startMs) {
       return ageMs;
     }
-    for (Gap gap : lookAtWall(watchedMs)) {
-      long behindMs = gap.behindMs(ofMs);
-      if (behindMs > 0 && !isBelieved(gap, behindMs, watchedMs)) {
-        ageMs -= behindMs;
+    for (Gap gap : refreshGaps(uptimeMs)) {
+      long overlapMs = gap.lengthAfterMs(clampedMs);
+      if (overlapMs > 0 && !isTrusted(gap, overlapMs, uptimeMs)) {
+        ageMs -= overlapMs;
       }
     }
     return ageMs;
   }
 
-  private static boolean isBelieved(Gap gap, long lengthMs, long watchedMs) {
-    long stoodMs = gap.stoodMs() + watchedMs;
-    return !gap.refuted() && stoodMs >= Math.max(LEAST_STANDING_MS, lengthMs / STANDING_PART);
+  private static boolean isTrusted(Gap gap, long lengthMs, long uptimeMs) {
+    long confirmedMs = gap.confirmedMs() + uptimeMs;
+    return !gap.invalidated()
+        && confirmedMs >= Math.max(MIN_CONFIRMATION_MS, lengthMs / CONFIRMATION_DIVISOR);
   }
 
-  /** Returns the gaps, after a check whether the wall clock still confirms them. */
-  private List<Gap> lookAtWall(long watchedMs) {
-    long behindMs = startWallMs + watchedMs - time.millis();
+  /**
+   * Invalidates the gaps if the wall clock has moved backwards, and otherwise drops those that are
+   * now trusted. Returns the remaining gaps.
+   */
+  private List<Gap> refreshGaps(long uptimeMs) {
+    long wallLagMs = startWallMs + uptimeMs - time.millis();
     synchronized (lock) {
-      if (behindMs > SMALL_MS && gaps.stream().anyMatch(gap -> !gap.refuted())) {
+      if (wallLagMs > TOLERANCE_MS && gaps.stream().anyMatch(gap -> !gap.invalidated())) {
         LOG.warn(
-            "the wall clock has gone back: byMs={}; what it said when the server started is not"
-                + " believed, and nothing older is deleted for it",
-            behindMs);
-        gaps = gaps.stream().map(GuardedClock::refuted).toList();
-      } else if (gaps.stream().anyMatch(gap -> isBelievedWhole(gap, watchedMs))) {
-        // Removes believed gaps for good: later changes of the wall clock cannot refute them.
-        gaps = gaps.stream().filter(gap -> !isBelievedWhole(gap, watchedMs)).toList();
+            "wall clock moved backwards, unconfirmed downtime will not count towards retention:"
+                + " byMs={}",
+            wallLagMs);
+        gaps = gaps.stream().map(GuardedClock::invalidate).toList();
+      } else if (gaps.stream().anyMatch(gap -> isFullyTrusted(gap, uptimeMs))) {
+        // Trust is permanent: a later wall-clock change cannot invalidate a removed gap.
+        gaps = gaps.stream().filter(gap -> !isFullyTrusted(gap, uptimeMs)).toList();
       }
       return gaps;
     }
   }
 
-  private static boolean isBelievedWhole(Gap gap, long watchedMs) {
-    return isBelieved(gap, gap.lengthMs(), watchedMs);
+  private static boolean isFullyTrusted(Gap gap, long uptimeMs) {
+    return isTrusted(gap, gap.lengthMs(), uptimeMs);
   }
 
-  /** Returns the state to save for the next process, at regular intervals and at the end. */
+  /** Returns the state to persist, which the owner does periodically and at shutdown. */
   public ClockHistory history() {
-    long watchedMs = watchedMs();
-    List<Gap> left = new ArrayList<>();
-    for (Gap gap : lookAtWall(watchedMs)) {
-      left.add(new Gap(gap.fromMs(), gap.toMs(), gap.stoodMs() + watchedMs, gap.refuted()));
+    long uptimeMs = uptimeMs();
+    List<Gap> remainingGaps = new ArrayList<>();
+    for (Gap gap : refreshGaps(uptimeMs)) {
+      remainingGaps.add(
+          new Gap(gap.fromMs(), gap.toMs(), gap.confirmedMs() + uptimeMs, gap.invalidated()));
     }
-    return new ClockHistory(startMs + watchedMs, time.millis(), left);
+    return new ClockHistory(startMs + uptimeMs, time.millis(), remainingGaps);
   }
 
-  /** Returns the time by which the wall clock is ahead of this one; negative if it is behind. */
-  public Duration wallAhead() {
+  /** Returns how far the wall clock is ahead of this clock; negative if it is behind. */
+  public Duration wallClockSkew() {
     return Duration.ofMillis(time.millis() - millis());
   }
 
   /**
-   * Returns the total length of the gaps that are not believed yet or are refuted. Old data is
-   * deleted later by this time. A gap without a beginning is not counted.
+   * Returns the total length of the gaps that are invalidated or not yet trusted, which is how much
+   * the deletion of old data is delayed. A gap with an unbounded start is excluded.
    */
-  public Duration notBelieved() {
-    long watchedMs = watchedMs();
+  public Duration untrustedTime() {
+    long uptimeMs = uptimeMs();
     long sumMs = 0;
-    for (Gap gap : lookAtWall(watchedMs)) {
+    for (Gap gap : refreshGaps(uptimeMs)) {
       sumMs += gap.fromMs() == Long.MIN_VALUE ? 0 : gap.lengthMs();
     }
     return Duration.ofMillis(sumMs);
   }
 
-  /**
-   * A source of time with two clocks: a wall clock, which people and programs can set, and a
-   * monotonic clock, which only counts. Thread-safe.
-   */
+  /** Provides both a wall clock, which can be adjusted, and a monotonic clock. Thread-safe. */
   public interface TimeSource extends InstantSource {
     /**
-     * Returns nanoseconds since an arbitrary moment, as {@link System#nanoTime} does; only
-     * differences have a meaning.
+     * Returns nanoseconds since an arbitrary origin, like {@link System#nanoTime}. Only differences
+     * are meaningful.
      */
     long nanoTime();
 
     /**
-     * Returns a source with this wall clock and the system's monotonic clock. A clock that is
-     * already a time source is returned as it is.
+     * Combines the given wall clock with the system's monotonic clock. Returns the argument itself
+     * if it is already a {@code TimeSource}.
      */
     static TimeSource of(InstantSource wall) {
-      return wall instanceof TimeSource both ? both : new OfSystem(wall);
+      return wall instanceof TimeSource source ? source : new SystemTimeSource(wall);
     }
 
     /** A source with a given wall clock and the system's monotonic clock. */
-    record OfSystem(InstantSource wall) implements TimeSource {
+    record SystemTimeSource(InstantSource wall) implements TimeSource {
       @Override
       public Instant instant() {
         return wall.instant();

@@ -130,8 +130,8 @@ public final class AckWatermarks implements AutoCloseable {
   public void every(
       Duration period, IdleTracker activity, NoteChange newest, Consumer<Throwable> onFailed) {
     long forceNanos = period.toNanos() * PERIODS_PER_FORCE;
-    forced = () -> thread.after(Duration.ZERO, () -> write(newest.apply(notes)), onFailed);
-    thread.every(
+    forced = () -> thread.scheduleOnce(Duration.ZERO, () -> write(newest.apply(notes)), onFailed);
+    thread.schedulePeriodic(
         period,
         activity,
         () -> {
@@ -141,7 +141,7 @@ public final class AckWatermarks implements AutoCloseable {
             writeUnforced(newest.apply(notes));
           }
           if (unforced) {
-            activity.note(); // no sleep before the force
+            activity.markActive(); // no sleep before the force
           }
         },
         onFailed);

@@ -19,12 +19,12 @@ public final class LocalReplicaSource implements ReplicaSource {
 
   private final RaftBrokerConfig source;
   private final Checkpoint checkpoint;
-  private final IoScheduler.Chore unpin;
+  private final IoScheduler.IoTask unpin;
   private @Nullable PinnedFile opened;
   private @Nullable DiskFile file;
 
   public LocalReplicaSource(
-      RaftBrokerConfig source, Checkpoint checkpoint, IoScheduler.Chore unpin) {
+      RaftBrokerConfig source, Checkpoint checkpoint, IoScheduler.IoTask unpin) {
     this.source = source;
     this.checkpoint = checkpoint;
     this.unpin = unpin;

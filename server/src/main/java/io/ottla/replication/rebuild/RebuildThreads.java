@@ -1,6 +1,6 @@
 package io.ottla.replication.rebuild;
 
-import io.ottla.platform.concurrent.Uninterrupted;
+import io.ottla.platform.concurrent.Uninterruptibles;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -60,7 +60,7 @@ final class RebuildThreads {
     }
     for (Thread thread : threads) {
       if (thread != Thread.currentThread()) {
-        Uninterrupted.await(thread::join);
+        Uninterruptibles.await(thread::join);
       }
     }
   }

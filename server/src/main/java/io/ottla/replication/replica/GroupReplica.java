@@ -164,7 +164,7 @@ public final class GroupReplica extends JournalledState {
   public CompletableFuture<AppendEntriesReplyProto> append(AppendEntriesRequestProto request)
       throws IOException {
     if (request.getEntriesCount() > 0) {
-      led.activity().note();
+      led.activity().markActive();
     }
     // The division has the same method as the server, without a look-up.
     return ((RaftServerAsynchronousProtocol) division()).appendEntriesAsync(request);
@@ -270,7 +270,7 @@ public final class GroupReplica extends JournalledState {
   }
 
   private void committed(long term, long index, @Nullable Object result) {
-    led.activity().note();
+    led.activity().markActive();
     if (!abandoned) {
       led.rounds().committed(term, index, result);
     }

@@ -63,7 +63,7 @@ public final class LocalReplicationGroup implements ReplicationGroup {
           new RoundOutcome.NotAppended(
               "payload of " + payload.remaining() + " bytes is too large"));
     }
-    activity.note();
+    activity.markActive();
     return now.replica().submit(term, payload);
   }
 
@@ -132,7 +132,7 @@ public final class LocalReplicationGroup implements ReplicationGroup {
   /** Adds a replica of this process, which can report what is committed. */
   void joined(GroupReplica replica) {
     replicas.add(replica);
-    activity.note();
+    activity.markActive();
   }
 
   /**
@@ -140,7 +140,7 @@ public final class LocalReplicationGroup implements ReplicationGroup {
    * outcomes of the open rounds, so they are abandoned.
    */
   void left(GroupReplica replica, String reason) {
-    activity.note();
+    activity.markActive();
     if (replicas.remove(replica) && replicas.isEmpty()) {
       rounds.abandon(reason);
     }
@@ -175,7 +175,7 @@ public final class LocalReplicationGroup implements ReplicationGroup {
    * locks.
    */
   private void tellListeners() {
-    activity.note();
+    activity.markActive();
     Thread.startVirtualThread(this::callListeners);
   }
 

@@ -50,13 +50,13 @@ public final class ClusterNetwork {
 
   /** Creates a network whose brokers never sleep. */
   public ClusterNetwork(UUID clusterId, List<GroupSpec> specs) {
-    this(clusterId, specs, IdleTracker.CONSTANT);
+    this(clusterId, specs, IdleTracker.ALWAYS_ACTIVE);
   }
 
   /**
    * Creates a network.
    *
-   * @param activity must be {@link IdleTracker#CONSTANT} if a broker is on another machine
+   * @param activity must be {@link IdleTracker#ALWAYS_ACTIVE} if a broker is on another machine
    */
   public ClusterNetwork(UUID clusterId, List<GroupSpec> specs, IdleTracker activity) {
     this.activity = activity;

@@ -132,7 +132,7 @@ public final class AdministerNodes {
         .then(
             nodes ->
                 nodes.members().addressOf(id).isPresent()
-                    ? ServiceResult.refused(
+                    ? ServiceResult.rejected(
                         ErrorCode.NODE_IN_USE,
                         "node " + id + " answers, so its place is not free: stop it first")
                     : agree(
@@ -153,7 +153,7 @@ public final class AdministerNodes {
                       .filter(other -> other != id && !draining.contains(other))
                       .count();
               return drains && left < ClusterLayout.CELL_BROKERS
-                  ? ServiceResult.refused(
+                  ? ServiceResult.rejected(
                       ErrorCode.NOT_ENOUGH_NODES,
                       "three nodes must stay, and %d would: add a node first".formatted(left))
                   : agree(
@@ -181,7 +181,7 @@ public final class AdministerNodes {
         .map(ServiceResult::ok)
         .orElseGet(
             () ->
-                ServiceResult.refused(
+                ServiceResult.rejected(
                     ErrorCode.NODE_NOT_FOUND,
                     "this deployment has no node %d to %s".formatted(id, verb)));
   }
@@ -196,12 +196,12 @@ public final class AdministerNodes {
       change.submit();
       return ServiceResult.ok(describe(nodes));
     } catch (CommandRefusedException e) {
-      return ServiceResult.refused(ifRefused, e.getMessage());
+      return ServiceResult.rejected(ifRefused, e.getMessage());
     } catch (IOException e) {
-      return ServiceResult.refused(ErrorCode.NOT_COMMITTED, e.getMessage());
+      return ServiceResult.rejected(ErrorCode.NOT_COMMITTED, e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return ServiceResult.refused(ErrorCode.NOT_READY, "the server is stopping");
+      return ServiceResult.rejected(ErrorCode.NOT_READY, "the server is stopping");
     }
   }
 }

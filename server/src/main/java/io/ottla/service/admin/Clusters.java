@@ -89,7 +89,7 @@ public final class Clusters {
         TopicRules.partitionsRefusal(partitions, mostPartitions)
             .or(() -> TopicRules.configRefusal(TopicConfig.withRetention(retentionHours)));
     if (badDefault.isPresent()) {
-      return ServiceResult.refused(badDefault.get());
+      return ServiceResult.rejected(badDefault.get());
     }
     String logDirectory = request.logDirectory().orElse(request.name());
     return deployment.createCluster(
@@ -116,7 +116,7 @@ public final class Clusters {
   }
 
   private static ServiceResult<Cluster> invalid(String field, String detail) {
-    return ServiceResult.refused(ServiceError.invalid(field, detail));
+    return ServiceResult.rejected(ServiceError.invalid(field, detail));
   }
 
   /**
@@ -187,7 +187,7 @@ public final class Clusters {
               return refusal.isEmpty()
                   ? ServiceResult.ok(
                       ClusterDescriptions.broker(found.cluster, found.broker, after(found, action)))
-                  : ServiceResult.refused(ErrorCode.BROKER_FAILED, refusal);
+                  : ServiceResult.rejected(ErrorCode.BROKER_FAILED, refusal);
             });
   }
 
@@ -208,7 +208,7 @@ public final class Clusters {
   private static ServiceResult<FoundBroker> findBroker(Cluster cluster, int brokerId) {
     var broker = cluster.broker(brokerId);
     if (broker.isEmpty()) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ErrorCode.BROKER_NOT_FOUND, "cluster " + cluster.name() + " has no broker " + brokerId);
     }
     return ServiceResult.ok(new FoundBroker(cluster, broker.get()));

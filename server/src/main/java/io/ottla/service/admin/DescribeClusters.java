@@ -52,7 +52,7 @@ public final class DescribeClusters {
       String name, Function<Cluster, ClusterDescription> describe) {
     Optional<ServiceError> forbidden = permit.refusal(name);
     return forbidden.isPresent()
-        ? ServiceResult.refused(forbidden.get())
+        ? ServiceResult.rejected(forbidden.get())
         : deployment
             .readyCluster(Optional.of(name))
             .then(cluster -> ServiceResult.ok(describe.apply(cluster)));

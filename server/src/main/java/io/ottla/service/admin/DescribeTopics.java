@@ -33,7 +33,7 @@ public final class DescribeTopics {
     }
     Optional<ServiceError> forbidden = permit.refusal(cluster.get());
     return forbidden.isPresent()
-        ? ServiceResult.refused(forbidden.get())
+        ? ServiceResult.rejected(forbidden.get())
         : deployment
             .readyCluster(cluster)
             .then(one -> ServiceResult.ok(TopicDescriptions.all(one, permit)));

@@ -35,7 +35,7 @@ final class SplitCluster {
             .orElse(cluster.identity());
     int size = present.dataGroups();
     if (brokers % size != 0) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ServiceError.invalid(
               "num_brokers",
               "each cell splits into equal parts: num_brokers must be a multiple of " + size));
@@ -54,16 +54,16 @@ final class SplitCluster {
     } catch (CommandRefusedException e) {
       return cannot(e.getMessage());
     } catch (IOException e) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ErrorCode.NOT_COMMITTED, "the split may or may not have begun: " + e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return ServiceResult.refused(ErrorCode.NOT_READY, "the server is stopping");
+      return ServiceResult.rejected(ErrorCode.NOT_READY, "the server is stopping");
     }
   }
 
   private static ServiceResult<Cluster> cannot(String reason) {
-    return ServiceResult.refused(
+    return ServiceResult.rejected(
         ServiceError.of(ErrorCode.NOT_ENOUGH_NODES, reason).inField("num_brokers"));
   }
 
@@ -72,7 +72,7 @@ final class SplitCluster {
     long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
     while (cluster.identity().dataGroups() < brokers || !cluster.reasonsNotReady().isEmpty()) {
       if (System.nanoTime() - deadlineNanos > 0) {
-        return ServiceResult.refused(
+        return ServiceResult.rejected(
             ErrorCode.NOT_READY,
             "cluster %s has %d brokers, but is not ready yet: GET /health/ready says what it waits for"
                 .formatted(cluster.name(), brokers));

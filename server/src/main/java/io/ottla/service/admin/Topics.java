@@ -86,7 +86,7 @@ public final class Topics {
         TopicRules.nameRefusal(request.name())
             .or(() -> creationRefusal(request.partitions().orElse(1), config));
     return bad.isPresent()
-        ? ServiceResult.refused(bad.get())
+        ? ServiceResult.rejected(bad.get())
         : new Clusters(deployment).createFirst();
   }
 
@@ -106,7 +106,7 @@ public final class Topics {
   private ServiceResult<PlannedCreation> planCreation(TopicRequest request) {
     Optional<ServiceError> badName = TopicRules.nameRefusal(request.name());
     if (badName.isPresent()) {
-      return ServiceResult.refused(badName.get());
+      return ServiceResult.rejected(badName.get());
     }
     return deployment
         .readyCluster(request.cluster())
@@ -119,11 +119,11 @@ public final class Topics {
         request.over(TopicConfig.withRetention(cluster.identity().retentionHours()));
     Optional<ServiceError> bad = creationRefusal(partitions, config);
     if (bad.isPresent()) {
-      return ServiceResult.refused(bad.get());
+      return ServiceResult.rejected(bad.get());
     }
     Optional<String> shortage = cluster.shortage();
     return shortage.isPresent()
-        ? ServiceResult.refused(ServiceError.diskFull(shortage.get()))
+        ? ServiceResult.rejected(ServiceError.diskFull(shortage.get()))
         : ServiceResult.ok(new PlannedCreation(cluster, request.name(), partitions, config));
   }
 
@@ -144,7 +144,7 @@ public final class Topics {
             plan.config(),
             cluster.view().firstGroupOf(plan.name()));
     ServiceResult<TopicDescription> answer = submit(cluster, command, deadlineNanos);
-    if (answer instanceof ServiceResult.Refused<?>(ServiceError refusal)
+    if (answer instanceof ServiceResult.Rejected<?>(ServiceError refusal)
         && refusal.code().retriable()) {
       unanswered.add(command);
     }
@@ -170,7 +170,7 @@ public final class Topics {
   }
 
   private static <T> ServiceResult<T> exists(Cluster cluster, String name) {
-    return ServiceResult.refused(
+    return ServiceResult.rejected(
         ErrorCode.TOPIC_EXISTS, "cluster " + cluster.name() + " has a topic " + name + " already");
   }
 
@@ -263,7 +263,7 @@ public final class Topics {
   private ServiceResult<PlannedChange> planChange(TopicRequest request) {
     Optional<ServiceError> badName = TopicRules.nameRefusal(request.name());
     if (badName.isPresent()) {
-      return ServiceResult.refused(badName.get());
+      return ServiceResult.rejected(badName.get());
     }
     return deployment
         .readyTopic(request.cluster(), request.name())
@@ -283,11 +283,11 @@ public final class Topics {
             .or(() -> TopicRules.configRefusal(config))
             .or(() -> request.compression().flatMap(TopicRules::codecRefusal));
     if (bad.isPresent()) {
-      return ServiceResult.refused(bad.get());
+      return ServiceResult.rejected(bad.get());
     }
     Optional<String> shortage = cluster.shortage();
     if (partitions > topic.partitions() && shortage.isPresent()) {
-      return ServiceResult.refused(ServiceError.diskFull(shortage.get()));
+      return ServiceResult.rejected(ServiceError.diskFull(shortage.get()));
     }
     return ServiceResult.ok(new PlannedChange(cluster, topic, config, partitions));
   }
@@ -314,7 +314,7 @@ public final class Topics {
           awaitConfigured(cluster, altered.topic(), deadlineNanos)
               .map(served -> TopicDescriptions.of(cluster, served));
       case MetadataResult.PartitionsShrink shrink ->
-          ServiceResult.refused(
+          ServiceResult.rejected(
               ServiceError.of(
                       ErrorCode.PARTITIONS_CANNOT_SHRINK,
                       "topic "
@@ -324,7 +324,7 @@ public final class Topics {
                           + " partitions; it can only get more")
                   .inField("partitions"));
       case MetadataResult.TopicUnknown unknown ->
-          ServiceResult.refused(
+          ServiceResult.rejected(
               ErrorCode.TOPIC_NOT_FOUND, "topic " + topic.name() + " was deleted meanwhile");
       case MetadataResult other -> throw new IllegalStateException("alter topic gave " + other);
     };
@@ -334,7 +334,7 @@ public final class Topics {
   public ServiceResult<Done> delete(Optional<String> cluster, String name) {
     Optional<ServiceError> badName = TopicRules.nameRefusal(name);
     if (badName.isPresent()) {
-      return ServiceResult.refused(badName.get());
+      return ServiceResult.rejected(badName.get());
     }
     return deployment
         .readyTopic(cluster, name)
@@ -362,7 +362,7 @@ public final class Topics {
   private static ServiceResult<Done> awaitGone(Cluster cluster, Topic topic, long deadlineNanos) {
     return await(cluster, () -> cluster.upkeep().reconciler().isGone(topic), deadlineNanos)
         ? ServiceResult.ok(Done.DONE)
-        : ServiceResult.refused(
+        : ServiceResult.rejected(
             ErrorCode.NOT_READY,
             "topic "
                 + topic.name()
@@ -377,7 +377,7 @@ public final class Topics {
       Cluster cluster, Topic topic, long deadlineNanos) {
     return await(cluster, () -> cluster.upkeep().reconciler().isServed(topic), deadlineNanos)
         ? ServiceResult.ok(topic)
-        : ServiceResult.refused(
+        : ServiceResult.rejected(
             ErrorCode.NOT_READY,
             "topic "
                 + topic.name()
@@ -392,7 +392,7 @@ public final class Topics {
       Cluster cluster, Topic topic, long deadlineNanos) {
     return await(cluster, () -> cluster.upkeep().reconciler().isConfigured(topic), deadlineNanos)
         ? ServiceResult.ok(topic)
-        : ServiceResult.refused(
+        : ServiceResult.rejected(
             ErrorCode.NOT_READY,
             "topic "
                 + topic.name()

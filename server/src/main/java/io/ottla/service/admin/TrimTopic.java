@@ -50,7 +50,7 @@ public final class TrimTopic {
   public ServiceResult<List<Trimmed>> trim(TrimRequest request) {
     Optional<ServiceError> badName = TopicRules.nameRefusal(request.name());
     if (badName.isPresent()) {
-      return ServiceResult.refused(badName.get());
+      return ServiceResult.rejected(badName.get());
     }
     return deployment
         .readyTopic(request.cluster(), request.name())
@@ -66,8 +66,8 @@ public final class TrimTopic {
       switch (trim(cluster, topic, partition, request.beforeOffset())) {
         case ServiceResult.Ok<Range>(Range range) ->
             trimmed.add(new Trimmed(partition, range.startOffset(), range.endOffset()));
-        case ServiceResult.Refused<Range>(ServiceError refusal) -> {
-          return ServiceResult.refused(refusal);
+        case ServiceResult.Rejected<Range>(ServiceError refusal) -> {
+          return ServiceResult.rejected(refusal);
         }
       }
     }
@@ -77,11 +77,11 @@ public final class TrimTopic {
   private static ServiceResult<Range> trim(
       Cluster cluster, Topic topic, int partition, OptionalLong beforeOffset) {
     if (!topic.hasPartition(partition)) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ServiceError.partitionOutOfRange(topic.name(), topic.partitions(), partition));
     }
     if (!topic.config().retained()) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ErrorCode.TOPIC_COMPACTED,
           "topic %s keeps the newest event of each key; publish a tombstone to remove a key"
               .formatted(topic.name()));
@@ -94,7 +94,7 @@ public final class TrimTopic {
     long endOffset = range.get().endOffset();
     long newStartOffset = beforeOffset.orElse(endOffset);
     if (newStartOffset > endOffset) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ServiceError.of(
                   ErrorCode.OFFSET_BEYOND_END,
                   "partition %d of topic %s ends at %d, before %d"
@@ -104,7 +104,7 @@ public final class TrimTopic {
     }
     PartitionId id = new PartitionId(topic.id(), partition);
     if (!cluster.holds().beginRemoval(id)) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ServiceError.of(
                   ErrorCode.BACKUP_RUNNING,
                   "a backup still reads partition %d of topic %s"
@@ -125,7 +125,7 @@ public final class TrimTopic {
       case CommandResult.NotAppended refused
           when refused.equals(CommandResult.NO_SUCH_PARTITION)
               && cluster.provesGroup(group, topic, partition) ->
-          ServiceResult.refused(
+          ServiceResult.rejected(
               ErrorCode.TOPIC_NOT_FOUND, "topic " + topic.name() + " was deleted meanwhile");
       case CommandResult.Done _ ->
           rangeOf(group, topic, partition)
@@ -133,7 +133,7 @@ public final class TrimTopic {
               .orElseGet(() -> noLeader(topic, partition));
       case CommandResult.NotAppended _ -> noLeader(topic, partition);
       case CommandResult.Unknown(String reason) ->
-          ServiceResult.refused(
+          ServiceResult.rejected(
               ServiceError.of(
                       ErrorCode.NOT_COMMITTED,
                       "partition %d of topic %s: %s".formatted(partition, topic.name(), reason))
@@ -149,7 +149,7 @@ public final class TrimTopic {
   }
 
   private static <T> ServiceResult<T> noLeader(Topic topic, int partition) {
-    return ServiceResult.refused(
+    return ServiceResult.rejected(
         ServiceError.of(
                 ErrorCode.NO_LEADER,
                 "partition %d of topic %s has no leader now".formatted(partition, topic.name()))

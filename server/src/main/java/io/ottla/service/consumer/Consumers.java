@@ -63,7 +63,7 @@ public final class Consumers {
         badSettings(request.settings())
             .or(() -> ConsumerRegistration.groupRefusal(request.group()));
     return refusal.isPresent()
-        ? ServiceResult.refused(refusal.get())
+        ? ServiceResult.rejected(refusal.get())
         : cluster(request)
             .then(cluster -> permitted(cluster, request))
             .then(
@@ -83,7 +83,7 @@ public final class Consumers {
       if (!seen.add(topics.get(i))) {
         return Optional.of(
             ServiceError.invalid(
-                    TOPICS, "topic " + ServiceError.repeated(topics.get(i)) + " is named twice")
+                    TOPICS, "topic " + ServiceError.abbreviate(topics.get(i)) + " is named twice")
                 .atIndex(i));
       }
     }
@@ -101,7 +101,7 @@ public final class Consumers {
     return request.settings().topics().stream()
         .flatMap(topic -> refusal(cluster, topic, request.group()).stream())
         .findFirst()
-        .<ServiceResult<ServingCluster>>map(ServiceResult::refused)
+        .<ServiceResult<ServingCluster>>map(ServiceResult::rejected)
         .orElseGet(() -> ServiceResult.ok(cluster));
   }
 
@@ -129,9 +129,9 @@ public final class Consumers {
 
   /** Returns the same answer; the refusal of a topic also names the topic's index. */
   private static <T> ServiceResult<T> at(int index, ServiceResult<T> topic) {
-    return topic instanceof ServiceResult.Refused<T>(ServiceError refusal)
+    return topic instanceof ServiceResult.Rejected<T>(ServiceError refusal)
             && refusal.code() == ErrorCode.TOPIC_NOT_FOUND
-        ? ServiceResult.refused(refusal.inField(TOPICS).atIndex(index))
+        ? ServiceResult.rejected(refusal.inField(TOPICS).atIndex(index))
         : topic;
   }
 
@@ -211,8 +211,8 @@ public final class Consumers {
    */
   private ServiceResult<Done> leaveAgain(ServingCluster cluster, MemberName member) {
     ServiceResult<Done> left = coordinators.leave(cluster, member);
-    return left instanceof ServiceResult.Refused<Done>(ServiceError refusal)
-            && refusal.isOfOtherNode()
+    return left instanceof ServiceResult.Rejected<Done>(ServiceError refusal)
+            && refusal.requiresForwarding()
         ? ServiceResult.ok(Done.DONE)
         : left;
   }

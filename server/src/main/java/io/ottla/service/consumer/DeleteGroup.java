@@ -30,7 +30,7 @@ public final class DeleteGroup {
   /** Deletes a group. Whoever has waited for the end of a session need not wait for the timer. */
   private ServiceResult<Done> delete(ServingCluster cluster, String name) {
     ServiceResult<Done> answer = decide(cluster, name);
-    if (answer instanceof ServiceResult.Refused<Done>(ServiceError refusal)
+    if (answer instanceof ServiceResult.Rejected<Done>(ServiceError refusal)
         && refusal.code() == ErrorCode.GROUP_ACTIVE) {
       coordinators.endSessions(cluster, name);
       return decide(cluster, name);

@@ -80,7 +80,7 @@ public final class DescribeConsumerGroups {
     for (ServingCluster one : directory.clusters()) {
       switch (LeaderRetry.in(one, () -> list(one, which, describers.apply(one)))) {
         case ServiceResult.Ok<List<T>>(List<T> more) -> listed.addAll(more);
-        case ServiceResult.Refused<List<T>> refused -> {
+        case ServiceResult.Rejected<List<T>> refused -> {
           return refused;
         }
       }
@@ -94,7 +94,7 @@ public final class DescribeConsumerGroups {
     for (DataGroup dataGroup : cluster.dataGroups()) {
       Optional<GroupTable> groups = dataGroup.ask(new LeaderQuery.ConsumerGroups());
       if (groups.isEmpty()) {
-        return ServiceResult.refused(
+        return ServiceResult.rejected(
             CoordinatorErrors.noLeader("the coordinator of groups in cluster " + cluster.name()));
       }
       groups.get().groups().stream()
@@ -115,7 +115,7 @@ public final class DescribeConsumerGroups {
     AuthorizationContext permit = directory.permit();
     Optional<ServiceError> forbidden = permit.refusalOfGroup(cluster.name(), name);
     if (forbidden.isPresent()) {
-      return ServiceResult.refused(forbidden.get());
+      return ServiceResult.rejected(forbidden.get());
     }
     CoordinatorRuntime runner = coordinators.of(cluster, name);
     return DescribeOffsets.read(runner, cluster, name, DescribeOffsets::known)

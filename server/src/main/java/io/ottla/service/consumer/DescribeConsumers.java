@@ -69,8 +69,8 @@ public final class DescribeConsumers {
       for (DataGroup dataGroup : cluster.dataGroups()) {
         switch (LeaderRetry.in(cluster, () -> members(cluster, dataGroup, group))) {
           case ServiceResult.Ok<List<SeenMember>>(List<SeenMember> more) -> all.addAll(more);
-          case ServiceResult.Refused<List<SeenMember>>(ServiceError refusal) -> {
-            return ServiceResult.refused(refusal);
+          case ServiceResult.Rejected<List<SeenMember>>(ServiceError refusal) -> {
+            return ServiceResult.rejected(refusal);
           }
         }
       }
@@ -84,7 +84,7 @@ public final class DescribeConsumers {
       ServingCluster cluster, DataGroup dataGroup, Optional<String> wanted) {
     Optional<GroupTable> groups = dataGroup.ask(new LeaderQuery.ConsumerGroups());
     if (groups.isEmpty()) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           CoordinatorErrors.noLeader("the coordinator of groups in cluster " + cluster.name()));
     }
     Map<MemberName, Member> members = new HashMap<>();
@@ -143,7 +143,7 @@ public final class DescribeConsumers {
         .read(group, _ -> Set.of())
         .map(seen -> ServiceResult.ok(one(found, seen.group())))
         .orElseGet(
-            () -> ServiceResult.refused(CoordinatorErrors.noCoordinator(found.cluster(), group)));
+            () -> ServiceResult.rejected(CoordinatorErrors.noCoordinator(found.cluster(), group)));
   }
 
   private static ConsumerDescription one(FoundConsumer found, Group group) {

@@ -36,7 +36,7 @@ public final class ConsumerLookup {
       Optional<ServiceError> forbidden =
           permit.refusalOfTopic(cluster.name(), name, Optional.of(consumer.group()));
       return forbidden.isPresent()
-          ? ServiceResult.refused(forbidden.get())
+          ? ServiceResult.rejected(forbidden.get())
           : ConsumerLookup.topic(cluster, name);
     }
   }
@@ -47,7 +47,7 @@ public final class ConsumerLookup {
     if (cluster.isEmpty()) {
       boolean isCertain =
           directory.provesClusters(Optional.empty()) && directory.clusterOfId(consumerId).isEmpty();
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           isCertain
               ? notFound(consumerId)
               : ServiceError.of(ErrorCode.NOT_READY, "this node is still catching up"));
@@ -60,7 +60,7 @@ public final class ConsumerLookup {
           ? ServiceResult.ok(found)
           : LeaderRetry.in(found.cluster(), () -> permitted(found));
     }
-    return ServiceResult.refused(certain ? notFound(consumerId) : notReady(cluster.get()));
+    return ServiceResult.rejected(certain ? notFound(consumerId) : notReady(cluster.get()));
   }
 
   /** Only the group's coordinator knows the consumer's topics, so it has to have a leader. */
@@ -69,11 +69,11 @@ public final class ConsumerLookup {
     String group = found.consumer().group();
     Optional<ServiceError> forbidden = found.permit().refusalOfGroup(cluster.name(), group);
     if (forbidden.isPresent()) {
-      return ServiceResult.refused(forbidden.get());
+      return ServiceResult.rejected(forbidden.get());
     }
     Optional<LeaderReplica> led = GroupCoordinators.dataGroupOf(cluster, group).ledHere();
     if (led.isEmpty()) {
-      return ServiceResult.refused(CoordinatorErrors.noCoordinator(cluster, group));
+      return ServiceResult.rejected(CoordinatorErrors.noCoordinator(cluster, group));
     }
     return led.get()
         .groups()
@@ -81,7 +81,7 @@ public final class ConsumerLookup {
         .flatMap(recorded -> recorded.member(found.memberId()))
         .map(member -> member.subscription().topics())
         .flatMap(topics -> found.permit().refusalOfTopics(cluster.name(), topics, group))
-        .<ServiceResult<FoundConsumer>>map(ServiceResult::refused)
+        .<ServiceResult<FoundConsumer>>map(ServiceResult::rejected)
         .orElseGet(() -> ServiceResult.ok(found));
   }
 
@@ -92,12 +92,12 @@ public final class ConsumerLookup {
     if (topic.isPresent()) {
       return ServiceResult.ok(topic.get());
     }
-    return ServiceResult.refused(
+    return ServiceResult.rejected(
         certain
             ? ServiceError.of(
                 ErrorCode.TOPIC_NOT_FOUND,
                 "there is no topic "
-                    + ServiceError.repeated(name)
+                    + ServiceError.abbreviate(name)
                     + " in cluster "
                     + cluster.name())
             : notReady(cluster));

@@ -56,7 +56,7 @@ public final class ConsumerRegistration {
       ServingCluster cluster, Optional<String> group, AuthorizationContext permit) {
     Optional<ServiceError> refusal = group.flatMap(name -> queueRefusal(cluster, name));
     if (refusal.isPresent()) {
-      return ServiceResult.refused(refusal.get());
+      return ServiceResult.rejected(refusal.get());
     }
     return newConsumer(cluster, group)
         .then(
@@ -68,7 +68,7 @@ public final class ConsumerRegistration {
   private static ServiceResult<Consumer> newConsumer(
       ServingCluster cluster, Optional<String> group) {
     ServiceResult<Consumer> notReady =
-        ServiceResult.refused(ErrorCode.NOT_READY, "the cluster is not ready");
+        ServiceResult.rejected(ErrorCode.NOT_READY, "the cluster is not ready");
     if (REGISTERED.isBound()) {
       long id = REGISTERED.get();
       return cluster.knows(view -> view.consumer(id).isPresent())
@@ -76,7 +76,7 @@ public final class ConsumerRegistration {
           : notReady;
     }
     if (group.isPresent() && GroupCoordinators.dataGroupOf(cluster, group.get()).isLedElsewhere()) {
-      return ServiceResult.refused(CoordinatorErrors.noCoordinator(cluster, group.get()));
+      return ServiceResult.rejected(CoordinatorErrors.noCoordinator(cluster, group.get()));
     }
     return cluster
         .submit(new MetadataCommand.RegisterConsumer(group), TIMEOUT)
@@ -91,7 +91,7 @@ public final class ConsumerRegistration {
     DataGroup coordinator = GroupCoordinators.dataGroupOf(made.cluster(), made.consumer().group());
     return !made.cluster().isSpread() || coordinator.ledHere().isPresent()
         ? ServiceResult.ok(made)
-        : ServiceResult.refused(
+        : ServiceResult.rejected(
             CoordinatorErrors.ofOtherNode(
                 CoordinatorErrors.noLeader("the group's coordinator"),
                 coordinator,

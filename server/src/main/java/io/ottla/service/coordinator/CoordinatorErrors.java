@@ -33,7 +33,7 @@ public final class CoordinatorErrors {
               "consumer " + memberId + " has left its group meanwhile");
       case GroupError.UnknownGroup(String group) ->
           ServiceError.of(
-              ErrorCode.GROUP_NOT_FOUND, "there is no group " + ServiceError.repeated(group));
+              ErrorCode.GROUP_NOT_FOUND, "there is no group " + ServiceError.abbreviate(group));
       case GroupError.NotAssigned(TopicPartition partition) ->
           ServiceError.of(
                   ErrorCode.NOT_ASSIGNED,
@@ -95,7 +95,7 @@ public final class CoordinatorErrors {
   public static ServiceError ofOtherNode(
       ServiceError refusal, DataGroup coordinator, OptionalLong consumer) {
     return coordinator.isLedElsewhere()
-        ? refusal.with(new ErrorDetail.OfOtherNode(coordinator::leadingNode, consumer))
+        ? refusal.with(new ErrorDetail.ForwardToNode(coordinator::leadingNode, consumer))
         : refusal;
   }
 }

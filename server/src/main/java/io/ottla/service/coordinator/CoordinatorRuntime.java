@@ -164,13 +164,13 @@ public final class CoordinatorRuntime {
    */
   public <T> ServiceResult<GrantedValue<T>> decideWith(
       Promise promise, Function<DecisionContext, Decision<T>> decide) {
-    directory.activity().note();
+    directory.activity().markActive();
     return LeaderRetry.in(
         cluster,
         () ->
             dataGroup.provesLead()
                 ? decide(Optional.empty(), promise, decide)
-                : ServiceResult.refused(
+                : ServiceResult.rejected(
                     CoordinatorErrors.ofOtherNode(noLeader(), dataGroup, OptionalLong.empty())));
   }
 
@@ -191,14 +191,14 @@ public final class CoordinatorRuntime {
   /** Decides without waiting for a leader, and only if {@code expected} still coordinates. */
   public <T> ServiceResult<T> decide(
       Coordination expected, Function<DecisionContext, Decision<T>> decide) {
-    directory.activity().note();
+    directory.activity().markActive();
     return decide(Optional.of(expected), Promise.NOTHING, decide)
         .then(granted -> ServiceResult.ok(granted.value()));
   }
 
   /** Reads the coordinator's state; empty if {@code expected} no longer coordinates. */
   public <T> Optional<T> look(Coordination expected, Function<HttpGroupCoordinator, T> look) {
-    directory.activity().note();
+    directory.activity().markActive();
     synchronized (lock) {
       return isCurrent(expected) && !dataGroup.isLedElsewhere()
           ? Optional.of(look.apply(expected.coordinators.own()))
@@ -255,7 +255,7 @@ public final class CoordinatorRuntime {
     if (leadership.isEmpty()
         || led.isEmpty()
         || !leadership.equals(dataGroup.replication().leadership())) {
-      return ServiceResult.refused(noLeader());
+      return ServiceResult.rejected(noLeader());
     }
     Coordination taken;
     Decision<T> decision;
@@ -268,10 +268,10 @@ public final class CoordinatorRuntime {
       boolean isCurrent = coordination != null && coordination.term == leadership.get().term();
       taken = isCurrent ? coordination : null;
       if (expected.isPresent() && !expected.get().equals(taken)) {
-        return ServiceResult.refused(changed());
+        return ServiceResult.rejected(changed());
       }
       if (taken == null) {
-        return ServiceResult.refused(noLeader());
+        return ServiceResult.rejected(noLeader());
       }
       topics = TopicsSnapshot.of(cluster, topics);
       decision =
@@ -288,13 +288,13 @@ public final class CoordinatorRuntime {
     woken.forEach(one -> polls.wake(new MemberName(one.group(), one.member().memberId())));
     return switch (decision.outcome()) {
       case Decision.Denied<T>(GroupError refusal) ->
-          ServiceResult.refused(CoordinatorErrors.refusal(refusal, cluster.view()));
+          ServiceResult.rejected(CoordinatorErrors.refusal(refusal, cluster.view()));
       case Decision.Granted<T>(T value) ->
           switch (awaited == null ? RoundFate.COMMITTED : awaited.await()) {
             case COMMITTED -> ServiceResult.ok(new GrantedValue<>(value, taken));
             // Nothing was changed. A caller who waits for a leader decides again.
-            case REFUSED -> ServiceResult.refused(expected.isEmpty() ? noLeader() : changed());
-            case UNKNOWN -> ServiceResult.refused(changed());
+            case REFUSED -> ServiceResult.rejected(expected.isEmpty() ? noLeader() : changed());
+            case UNKNOWN -> ServiceResult.rejected(changed());
           };
     };
   }

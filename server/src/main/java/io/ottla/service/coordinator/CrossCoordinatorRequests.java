@@ -83,7 +83,7 @@ public final class CrossCoordinatorRequests {
                   : restoreHere(question);
           return answer.code().isEmpty()
               ? ServiceResult.ok(Done.DONE)
-              : ServiceResult.refused(answer.code().get(), answer.detail());
+              : ServiceResult.rejected(answer.code().get(), answer.detail());
         },
         () -> true);
   }
@@ -107,8 +107,8 @@ public final class CrossCoordinatorRequests {
                         ? coordinators
                             .of(cluster, asked.group())
                             .decide(s -> s.coordinator().reset(reset, known, s.nowMs()))
-                        : ServiceResult.refused(CoordinatorErrors.noLeader("the metadata")));
-    return answer instanceof ServiceResult.Refused<?>(ServiceError refusal)
+                        : ServiceResult.rejected(CoordinatorErrors.noLeader("the metadata")));
+    return answer instanceof ServiceResult.Rejected<?>(ServiceError refusal)
         ? new RestoredGroup(Optional.of(refusal.code()), refusal.detail())
         : new RestoredGroup(Optional.empty(), "");
   }
@@ -130,7 +130,7 @@ public final class CrossCoordinatorRequests {
                         .collect(Collectors.toMap(seen.members()::get, seen.timesMs()::get))))
         .orElseGet(
             () ->
-                ServiceResult.refused(
+                ServiceResult.rejected(
                     CoordinatorErrors.noLeader(
                         "the coordinator of groups in cluster " + cluster.name())));
   }

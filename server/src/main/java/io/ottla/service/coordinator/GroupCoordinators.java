@@ -69,7 +69,7 @@ public final class GroupCoordinators implements AutoCloseable {
   static GroupCoordinators start(
       TopicDirectory directory, Function<ServingCluster, GuardedClock> clocks) {
     GroupCoordinators coordinators = new GroupCoordinators(directory, clocks);
-    Loop.on(Thread.ofVirtual(), "group-sessions", coordinators::turn).start();
+    Loop.create(Thread.ofVirtual(), "group-sessions", coordinators::turn).start();
     coordinators.strays.start(Thread.ofVirtual());
     coordinators.anywhere().answerOthers();
     return coordinators;
@@ -123,7 +123,7 @@ public final class GroupCoordinators implements AutoCloseable {
     return runners.values().stream()
         .map(CoordinatorRuntime::untilDue)
         .min(Duration::compareTo)
-        .orElse(IdleTracker.LONGEST_SLEEP);
+        .orElse(IdleTracker.MAX_SLEEP);
   }
 
   /** Starts a timer step in every coordinator whose data group has a leader. */
@@ -204,12 +204,12 @@ public final class GroupCoordinators implements AutoCloseable {
    * consumer, so it is forgotten soon. If another node must answer, that one gets it.
    */
   public <T> ServiceResult<T> forgetIfRefused(FoundConsumer made, ServiceResult<T> answer) {
-    if (answer instanceof ServiceResult.Refused<T>(ServiceError refusal)) {
+    if (answer instanceof ServiceResult.Rejected<T>(ServiceError refusal)) {
       String group = made.consumer().group();
-      if (refusal.isOfOtherNode()) {
-        return ServiceResult.refused(
+      if (refusal.requiresForwarding()) {
+        return ServiceResult.rejected(
             refusal.with(
-                new ErrorDetail.OfOtherNode(
+                new ErrorDetail.ForwardToNode(
                     dataGroupOf(made.cluster(), group)::leadingNode,
                     OptionalLong.of(made.consumer().id()))));
       }
@@ -227,7 +227,7 @@ public final class GroupCoordinators implements AutoCloseable {
         of(cluster, member.group())
             .decide(s -> s.coordinator().leave(leave, s.topics()))
             .then(_ -> ServiceResult.ok(Done.DONE));
-    return left instanceof ServiceResult.Refused<Done>(ServiceError refusal)
+    return left instanceof ServiceResult.Rejected<Done>(ServiceError refusal)
             && (refusal.code() == ErrorCode.NOT_ASSIGNED
                 || refusal.code() == ErrorCode.GROUP_PROTOCOL)
         ? ServiceResult.ok(Done.DONE)
@@ -238,7 +238,7 @@ public final class GroupCoordinators implements AutoCloseable {
   public void close() {
     closed = true;
     strays.close();
-    directory.activity().note();
+    directory.activity().markActive();
     runners.values().forEach(CoordinatorRuntime::close);
   }
 }

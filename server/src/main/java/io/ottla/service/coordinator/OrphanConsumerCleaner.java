@@ -38,7 +38,7 @@ final class OrphanConsumerCleaner {
       }
     }
     for (long id : strays) {
-      if (ConsumerRegistration.forget(cluster, id) instanceof ServiceResult.Refused<?>) {
+      if (ConsumerRegistration.forget(cluster, id) instanceof ServiceResult.Rejected<?>) {
         return;
       }
       LOG.info("consumer in no group forgotten: cluster={} consumer={}", cluster.name(), id);

@@ -52,7 +52,7 @@ public final class DescribeVolume {
                       ? ConsumerLookup.outOfRange(found.topic(), request.partition().getAsInt())
                       : Optional.empty();
               return refusal.isPresent()
-                  ? ServiceResult.refused(refusal.get())
+                  ? ServiceResult.rejected(refusal.get())
                   : LeaderRetry.in(found.cluster(), () -> describe(found, request));
             });
   }
@@ -81,7 +81,7 @@ public final class DescribeVolume {
       sinceMs = untilMs - EMPTY_MS; // all events are younger
     }
     if (sinceMs >= untilMs) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ServiceError.of(
                   ErrorCode.INVALID_REQUEST,
                   "\"since\" must be before \"until\": they are %d and %d"
@@ -92,7 +92,7 @@ public final class DescribeVolume {
   }
 
   private static <T> ServiceResult<T> noLeader(Topic topic, int partition) {
-    return ServiceResult.refused(
+    return ServiceResult.rejected(
         CoordinatorErrors.noLeader("partition " + partition + " of topic " + topic.name()));
   }
 

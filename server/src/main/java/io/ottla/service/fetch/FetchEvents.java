@@ -36,7 +36,7 @@ public final class FetchEvents {
       return tail.next(maxWait);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return ServiceResult.refused(ErrorCode.NOT_READY, "the server is stopping");
+      return ServiceResult.rejected(ErrorCode.NOT_READY, "the server is stopping");
     }
   }
 }

@@ -85,7 +85,7 @@ public final class PartitionTail implements AutoCloseable {
                   otherTopic(found.topic(), request)
                       .or(() -> ConsumerLookup.outOfRange(found.topic(), request.partition()));
               return refusal.isPresent()
-                  ? ServiceResult.refused(refusal.get())
+                  ? ServiceResult.rejected(refusal.get())
                   : ServiceResult.ok(new PartitionTail(directory, found, request, batches));
             });
   }
@@ -118,7 +118,7 @@ public final class PartitionTail implements AutoCloseable {
           DeletionChecks.cluster(directory, cluster)
               .or(() -> DeletionChecks.topic(cluster, topic.id(), topic.name()));
       if (deleted.isPresent()) {
-        return ServiceResult.refused(deleted.get());
+        return ServiceResult.rejected(deleted.get());
       }
       Optional<ServiceResult<FetchResult>> answer = look();
       long waitedNanos = System.nanoTime() - startNanos;
@@ -135,7 +135,7 @@ public final class PartitionTail implements AutoCloseable {
         }
         waiter.await(leftNanos);
       } else if ((!cluster.isSpread() && source().isEmpty()) || waitedNanos >= PATIENCE_NANOS) {
-        return ServiceResult.refused(
+        return ServiceResult.rejected(
             CoordinatorErrors.noLeader(
                 "partition " + request.partition() + " of topic " + topic.name()));
       } else {
@@ -229,19 +229,19 @@ public final class PartitionTail implements AutoCloseable {
       return switch (batches.read(
           source.reader(), topic.id(), request.partition(), offset, collector)) {
         case RecordRead.Taken _ when collector.isStarved() ->
-            new TailRead.Other(Optional.of(ServiceResult.refused(RecordCollector.noMemory())));
+            new TailRead.Other(Optional.of(ServiceResult.rejected(RecordCollector.noMemory())));
         case RecordRead.Taken taken -> new TailRead.Records(taken);
         case RecordRead.OutOfRange range ->
             offset < range.startOffset()
                 ? new TailRead.Other(
-                    Optional.of(ServiceResult.refused(gone(offset, range.startOffset()))))
+                    Optional.of(ServiceResult.rejected(gone(offset, range.startOffset()))))
                 : new TailRead.Records(new RecordRead.Taken(List.of(), offset, range.endOffset()));
         case RecordRead.NoSuchPartition() -> new TailRead.Other(Optional.empty());
       };
     } catch (CorruptBatchException e) {
       return new TailRead.Other(
           Optional.of(
-              ServiceResult.refused(
+              ServiceResult.rejected(
                   ErrorCode.DAMAGED_RECORD, "damaged record: " + e.getMessage())));
     } catch (IOException e) {
       return new TailRead.Other(Optional.empty());
@@ -263,7 +263,7 @@ public final class PartitionTail implements AutoCloseable {
   private static boolean isEmpty(ServiceResult<FetchResult> answer) {
     return switch (answer) {
       case ServiceResult.Ok<FetchResult>(FetchResult result) -> result.runs().isEmpty();
-      case ServiceResult.Refused<FetchResult> _ -> false;
+      case ServiceResult.Rejected<FetchResult> _ -> false;
     };
   }
 

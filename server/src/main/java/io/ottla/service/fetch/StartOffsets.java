@@ -52,7 +52,7 @@ public final class StartOffsets {
       if (offset.isPresent()) {
         offsets.put(partition, offset.getAsLong());
       } else if (!start.getValue().equals(StartFrom.EARLIEST)) {
-        return ServiceResult.refused(
+        return ServiceResult.rejected(
             CoordinatorErrors.noLeader(CoordinatorErrors.name(partition, cluster.view())));
       }
     }

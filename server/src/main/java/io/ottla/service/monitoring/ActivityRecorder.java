@@ -106,7 +106,7 @@ public final class ActivityRecorder implements AutoCloseable {
   /** Starts the thread, which runs until the recorder is closed. */
   public void start() {
     directory.otherNodes().answer(CountTraffic.class, _ -> count());
-    Loop.on(Thread.ofPlatform().daemon(), "activity", this::turn).start();
+    Loop.create(Thread.ofPlatform().daemon(), "activity", this::turn).start();
   }
 
   /** Returns what was recorded. */
@@ -163,8 +163,8 @@ public final class ActivityRecorder implements AutoCloseable {
 
   /** Counts everything, and forgets the counts of deleted topics. */
   private Counted count() {
-    published.keepOnly(this::exists);
-    read.keepOnly(this::exists);
+    published.retainTopics(this::exists);
+    read.retainTopics(this::exists);
     Map<UUID, Flow> topics = new HashMap<>();
     published.topics().forEach((id, counts) -> topics.put(id, ofPublished(counts)));
     read.topics().forEach((id, counts) -> topics.merge(id, ofRead(counts), Flow::plus));

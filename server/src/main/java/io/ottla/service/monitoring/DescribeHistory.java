@@ -83,7 +83,7 @@ public final class DescribeHistory {
               Optional<ServiceError> forbidden =
                   directory.permit().refusalOfGroup(found.name(), group);
               return forbidden.isPresent()
-                  ? ServiceResult.refused(forbidden.get())
+                  ? ServiceResult.rejected(forbidden.get())
                   : LeaderRetry.in(found, () -> ofKnownGroup(found, group));
             });
   }
@@ -105,12 +105,12 @@ public final class DescribeHistory {
     Optional<GroupTable> groups =
         GroupCoordinators.dataGroupOf(cluster, name).ask(new LeaderQuery.ConsumerGroups());
     return groups.isEmpty()
-        ? ServiceResult.refused(CoordinatorErrors.noLeader("the coordinator of group " + name))
+        ? ServiceResult.rejected(CoordinatorErrors.noLeader("the coordinator of group " + name))
         : groups
             .get()
             .group(name)
             .map(ServiceResult::ok)
-            .orElseGet(() -> ServiceResult.refused(DescribeOffsets.noGroup(cluster, name)));
+            .orElseGet(() -> ServiceResult.rejected(DescribeOffsets.noGroup(cluster, name)));
   }
 
   private <T> History<T> history(

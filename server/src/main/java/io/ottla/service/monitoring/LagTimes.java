@@ -48,7 +48,7 @@ public final class LagTimes implements AutoCloseable {
   /** Starts measuring, until the result is closed. */
   public static LagTimes start(TopicDirectory directory) {
     LagTimes times = new LagTimes(directory);
-    Loop.on(Thread.ofPlatform().daemon(), "lag-times", times::turn).start();
+    Loop.create(Thread.ofPlatform().daemon(), "lag-times", times::turn).start();
     return times;
   }
 

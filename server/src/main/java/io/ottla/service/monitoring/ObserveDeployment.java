@@ -55,7 +55,7 @@ public final class ObserveDeployment {
    * measure them.
    */
   public Optional<Histogram> fileForceTimes() {
-    return deployment.disk().forceTimes();
+    return deployment.disk().fsyncLatency();
   }
 
   /** Returns the nodes of the deployment; empty if there is only this one. */

@@ -78,7 +78,7 @@ public final class AllocateProducerId {
         if (isMine) {
           reserve(cluster, awaited);
         }
-        if (awaited.join() instanceof ServiceResult.Refused<Long> refused) {
+        if (awaited.join() instanceof ServiceResult.Rejected<Long> refused) {
           return refused;
         }
       }
@@ -86,7 +86,7 @@ public final class AllocateProducerId {
 
     private void reserve(ServingCluster cluster, CompletableFuture<ServiceResult<Long>> promise) {
       ServiceResult<Long> first =
-          ServiceResult.refused(
+          ServiceResult.rejected(
               ErrorCode.NOT_READY, "the cluster cannot give ids to producers now");
       try {
         first =
@@ -110,9 +110,9 @@ public final class AllocateProducerId {
     return switch (result) {
       case MetadataResult.ProducerIdsAllocated(long firstId) -> ServiceResult.ok(firstId);
       case MetadataResult.ProducerIdsExhausted() ->
-          ServiceResult.refused(
+          ServiceResult.rejected(
               ErrorCode.TOO_MANY_PRODUCERS, "the cluster has given all its producer ids");
-      default -> ServiceResult.refused(ErrorCode.NOT_READY, "the cluster is not ready");
+      default -> ServiceResult.rejected(ErrorCode.NOT_READY, "the cluster is not ready");
     };
   }
 }

@@ -122,8 +122,8 @@ public final class AppendBatches {
     boolean isCurrent = cluster.knows(view -> view.topic(id).isPresent());
     ServiceResult<Topic> unknown =
         isCurrent
-            ? ServiceResult.refused(ErrorCode.TOPIC_NOT_FOUND, "no topic has the id " + id)
-            : ServiceResult.refused(ErrorCode.NOT_READY, "the cluster is not ready");
+            ? ServiceResult.rejected(ErrorCode.TOPIC_NOT_FOUND, "no topic has the id " + id)
+            : ServiceResult.rejected(ErrorCode.NOT_READY, "the cluster is not ready");
     return cluster
         .view()
         .topic(id)
@@ -136,7 +136,7 @@ public final class AppendBatches {
   private static ServiceResult<Topic> writable(TopicRef found) {
     Optional<ServiceError> refusal = EventRules.refusal(found.topic());
     return refusal.isPresent()
-        ? ServiceResult.refused(refusal.get())
+        ? ServiceResult.rejected(refusal.get())
         : ServiceResult.ok(found.topic());
   }
 

@@ -30,7 +30,7 @@ record AppendErrors(ServingCluster cluster, Topic topic) {
       case Known known -> sequenceReused(partition);
       case Repeated repeated -> throw new IllegalStateException("only finished batches repeat so");
       case Unknown(String detail) ->
-          retriable(ErrorCode.NOT_COMMITTED, where + detail).perhapsAppended();
+          retriable(ErrorCode.NOT_COMMITTED, where + detail).possiblyAppended();
       case NotAppended notAppended -> notAppended(notAppended, where);
     };
   }
@@ -57,7 +57,7 @@ record AppendErrors(ServingCluster cluster, Topic topic) {
             ("partition %d of topic %s has these events already, sent as a stream and with others'"
                     + " between them; sent again as a stream they are answered")
                 .formatted(partition, topic.name()))
-        .perhapsAppended();
+        .possiblyAppended();
   }
 
   /** Returns the refusal for an id that belongs to another event. */
@@ -84,9 +84,9 @@ record AppendErrors(ServingCluster cluster, Topic topic) {
       case TOO_LARGE -> ServiceError.of(ErrorCode.BATCH_TOO_LARGE, detail).notAppended();
       case INVALID_BATCH -> ServiceError.of(ErrorCode.INVALID_REQUEST, detail).notAppended();
       case SEQUENCE_TOO_OLD ->
-          ServiceError.of(ErrorCode.SEQUENCE_TOO_OLD, detail).perhapsAppended();
+          ServiceError.of(ErrorCode.SEQUENCE_TOO_OLD, detail).possiblyAppended();
       case PRODUCER_EXPIRED ->
-          ServiceError.of(ErrorCode.PRODUCER_EXPIRED, detail).perhapsAppended();
+          ServiceError.of(ErrorCode.PRODUCER_EXPIRED, detail).possiblyAppended();
       case DOES_NOT_APPLY, APPENDED_BEFORE, SEQUENCE_GAP, PRODUCER_FENCED ->
           throw new IllegalStateException("only finished batches are refused so: " + detail);
       case NO_SUCH_PARTITION ->

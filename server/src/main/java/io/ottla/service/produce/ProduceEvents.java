@@ -81,8 +81,8 @@ public final class ProduceEvents {
   public ServiceResult<ProduceResult> produce(ProduceRequest request) {
     long deadlineNanos = System.nanoTime() + request.timeout().toNanos();
     return switch (directory.topic(request.cluster(), request.topic())) {
-      case ServiceResult.Refused<TopicRef>(ServiceError refusal) ->
-          ServiceResult.refused(refusal.notAppended());
+      case ServiceResult.Rejected<TopicRef>(ServiceError refusal) ->
+          ServiceResult.rejected(refusal.notAppended());
       case ServiceResult.Ok<TopicRef>(TopicRef found) -> produce(found, request, deadlineNanos);
     };
   }
@@ -95,7 +95,7 @@ public final class ProduceEvents {
             .or(() -> firstRefusal(topic, request))
             .or(() -> ProducerCheck.refusal(directory, found.cluster(), request.producer()));
     if (refusal.isPresent()) {
-      return ServiceResult.refused(refusal.get());
+      return ServiceResult.rejected(refusal.get());
     }
     if (request.hasIds()) {
       return produceWithIds(found, request, deadlineNanos);
@@ -105,7 +105,7 @@ public final class ProduceEvents {
     List<PartitionAppend> sent = shares(topic, shares, request.producer(), nowMs, deadlineNanos);
     Optional<ServiceError> noRoom = ProducerCheck.noRoom(found.cluster(), topic, sent);
     if (noRoom.isPresent()) {
-      return ServiceResult.refused(noRoom.get());
+      return ServiceResult.rejected(noRoom.get());
     }
     List<@Nullable CommandResult> outcomes =
         new Delivery(found.cluster(), topic, sent, deadlineNanos, counts).deliver();
@@ -122,7 +122,7 @@ public final class ProduceEvents {
     ProduceResult result = delivery.deliver(deadlineNanos);
     return result.events().stream().anyMatch(EventResult.Committed.class::isInstance)
         ? ServiceResult.ok(result)
-        : ServiceResult.refused(result.refusal().orElseThrow());
+        : ServiceResult.rejected(result.refusal().orElseThrow());
   }
 
   private static Optional<ServiceError> firstRefusal(Topic topic, ProduceRequest request) {
@@ -199,7 +199,7 @@ public final class ProduceEvents {
       ServingCluster cluster, List<TopicEvent> events, Optional<ProducerSequence> producer) {
     Optional<ServiceError> refusal = ProducerCheck.refusal(directory, cluster, producer);
     return refusal.isPresent()
-        ? ServiceResult.refused(refusal.get())
+        ? ServiceResult.rejected(refusal.get())
         : new TransactionEvents(directory, cluster, counts)
             .prepare(events, producer, partitioner, clock.millis());
   }
@@ -212,14 +212,14 @@ public final class ProduceEvents {
    */
   public ServiceResult<ProduceStream> open(StreamRequest request) {
     return switch (directory.topic(request.cluster(), request.topic())) {
-      case ServiceResult.Refused<TopicRef>(ServiceError refusal) ->
-          ServiceResult.refused(refusal.notAppended());
+      case ServiceResult.Rejected<TopicRef>(ServiceError refusal) ->
+          ServiceResult.rejected(refusal.notAppended());
       case ServiceResult.Ok<TopicRef>(TopicRef found) -> {
         Optional<ServiceError> refusal =
             EventRules.refusal(found.topic())
                 .or(() -> ProducerCheck.refusal(directory, found.cluster(), request.producer()));
         yield refusal.isPresent()
-            ? ServiceResult.refused(refusal.get())
+            ? ServiceResult.rejected(refusal.get())
             : ServiceResult.ok(new AppendedStream(found, request, partitioner, clock, counts));
       }
     };
@@ -389,7 +389,7 @@ public final class ProduceEvents {
       }
       return someAppended
           ? ServiceResult.ok(new ProduceResult(topic.name(), eventResults()))
-          : ServiceResult.refused(refusal(failed));
+          : ServiceResult.rejected(refusal(failed));
     }
 
     /** Returns whether this request or an earlier attempt appended the share without gaps. */

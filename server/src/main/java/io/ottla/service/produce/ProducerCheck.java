@@ -55,7 +55,7 @@ final class ProducerCheck {
             ? ServiceError.of(
                     ErrorCode.PRODUCER_EXPIRED,
                     "producer " + id + " was idle for too long and is forgotten")
-                .perhapsAppended()
+                .possiblyAppended()
             : unknown(cluster, id));
   }
 

@@ -31,7 +31,7 @@ public final class RegisterProducer {
   public ServiceResult<Producer> register(Optional<String> cluster, String name) {
     return Names.isLabel(name)
         ? directory.cluster(cluster).then(found -> register(found, name))
-        : ServiceResult.refused(
+        : ServiceResult.rejected(
             ServiceError.invalid("name", "name must have 1 to 249 printable characters"));
   }
 
@@ -42,6 +42,6 @@ public final class RegisterProducer {
             result ->
                 result instanceof MetadataResult.ProducerRegistered(Producer producer)
                     ? ServiceResult.ok(producer)
-                    : ServiceResult.refused(ErrorCode.NOT_READY, "the cluster is not ready"));
+                    : ServiceResult.rejected(ErrorCode.NOT_READY, "the cluster is not ready"));
   }
 }

@@ -56,8 +56,8 @@ public final class TransactionEvents {
     EventChecksum checksum = new EventChecksum();
     for (int i = 0; i < all.size(); i++) {
       Event event = all.get(i).event();
-      if (check(all.get(i)) instanceof ServiceResult.Refused<Topic>(ServiceError refusal)) {
-        return ServiceResult.refused(refusal.atIndex(i));
+      if (check(all.get(i)) instanceof ServiceResult.Rejected<Topic>(ServiceError refusal)) {
+        return ServiceResult.rejected(refusal.atIndex(i));
       }
       Topic topic = topics.get(all.get(i).topic());
       events
@@ -91,7 +91,7 @@ public final class TransactionEvents {
       delays += append.delays().size();
     }
     return delays > 0 && !cluster.hasMemoryForDelays(delays)
-        ? ServiceResult.refused(
+        ? ServiceResult.rejected(
             ServiceError.of(ErrorCode.TOO_MANY_DELAYED, "too many events are delayed").retrySoon())
         : ServiceResult.ok(this);
   }
@@ -115,7 +115,7 @@ public final class TransactionEvents {
                           + " safe to send again")
                   : EventRules.refusal(topic)
                       .orElseGet(() -> EventRules.refusal(topic, one.event(), Optional.empty()));
-          return refusal == null ? found : ServiceResult.refused(refusal);
+          return refusal == null ? found : ServiceResult.rejected(refusal);
         });
   }
 
@@ -131,15 +131,15 @@ public final class TransactionEvents {
     for (PartitionId id : appends.keySet()) {
       Topic topic = view.topic(id.topicId()).orElse(null);
       if (topic == null) {
-        return ServiceResult.refused(ErrorCode.TOPIC_NOT_FOUND, "a topic was deleted meanwhile");
+        return ServiceResult.rejected(ErrorCode.TOPIC_NOT_FOUND, "a topic was deleted meanwhile");
       }
       DataGroup group = cluster.dataGroup(topic.groupOfPartition().get(id.partition()));
       Optional<String> shortage = group.shortage();
       if (shortage.isPresent()) {
-        return ServiceResult.refused(ServiceError.diskFull(shortage.get()));
+        return ServiceResult.rejected(ServiceError.diskFull(shortage.get()));
       }
       if (!has(group, id, Duration.ofDays(1)) && !has(group, id, Duration.ZERO)) {
-        return ServiceResult.refused(
+        return ServiceResult.rejected(
             ServiceError.of(
                     ErrorCode.NO_LEADER,
                     "partition %d of topic %s has no leader"

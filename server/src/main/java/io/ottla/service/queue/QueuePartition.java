@@ -117,7 +117,7 @@ public record QueuePartition(
         () ->
             submit(attempt.getAndSet(later)) instanceof CommandResult.Worked(WorkResult result)
                 ? ServiceResult.ok(result)
-                : ServiceResult.refused(unavailable()),
+                : ServiceResult.rejected(unavailable()),
         () -> true);
   }
 

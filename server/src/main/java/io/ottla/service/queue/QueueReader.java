@@ -60,7 +60,7 @@ public final class QueueReader {
       long first = i == from ? offset : 0;
       Optional<List<DeliveryRange>> runs = partition.look(new QueueQuery.DeadFrom(first));
       if (runs.isEmpty()) {
-        return ServiceResult.refused(partition.unavailable());
+        return ServiceResult.rejected(partition.unavailable());
       }
       runs.get().forEach(run -> reading.read(partition, run));
     }
@@ -122,7 +122,7 @@ public final class QueueReader {
 
     ServiceResult<List<QueueEvent>> answer() {
       return events.isEmpty() && stop != null
-          ? ServiceResult.refused(stop)
+          ? ServiceResult.rejected(stop)
           : ServiceResult.ok(events);
     }
   }

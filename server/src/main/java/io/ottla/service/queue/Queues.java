@@ -102,13 +102,13 @@ public final class Queues {
                 .map(one -> one.queue().topics())
                 .orElse(List.of()));
     if (forbidden.isPresent()) {
-      return ServiceResult.refused(forbidden.get());
+      return ServiceResult.rejected(forbidden.get());
     }
     return found.isPresent()
         ? ServiceResult.ok(found.get())
         : isCertain
             ? notFound(name)
-            : ServiceResult.refused(
+            : ServiceResult.rejected(
                 ErrorCode.NOT_READY, "the cluster cannot say yet which queues it has");
   }
 
@@ -129,10 +129,10 @@ public final class Queues {
   }
 
   static <T> ServiceResult<T> notFound(String name) {
-    return ServiceResult.refused(
+    return ServiceResult.rejected(
         ErrorCode.QUEUE_NOT_FOUND,
         "there is no queue "
-            + ServiceError.repeated(name)
+            + ServiceError.abbreviate(name)
             + "; queues are created with POST /queue");
   }
 
@@ -147,7 +147,7 @@ public final class Queues {
       Optional<Webhook> webhook) {
     Queue empty = new Queue(UUID.randomUUID(), name, List.of(), settings, webhook);
     ServiceResult<Queue> exists =
-        ServiceResult.refused(ErrorCode.QUEUE_EXISTS, "there is a queue " + name + " already");
+        ServiceResult.rejected(ErrorCode.QUEUE_EXISTS, "there is a queue " + name + " already");
     return directory
         .topic(clusterName, topics.getFirst())
         .then(
@@ -170,7 +170,7 @@ public final class Queues {
     var existing = topics.stream().filter(one -> cluster.view().topic(one).isPresent()).toList();
     Optional<ServiceError> forbidden = forbidden(cluster, name, topics);
     if (forbidden.isPresent()) {
-      return ServiceResult.refused(forbidden.get());
+      return ServiceResult.rejected(forbidden.get());
     }
     return put(
         cluster,
@@ -214,7 +214,7 @@ public final class Queues {
     Optional<ServiceError> refusal =
         before.isEmpty() ? refusalOfNew(cluster, name) : Optional.empty();
     ServiceResult<Queue> wanted =
-        refusal.isEmpty() ? change.apply(before) : ServiceResult.refused(refusal.get());
+        refusal.isEmpty() ? change.apply(before) : ServiceResult.rejected(refusal.get());
     for (String topic : topics) {
       wanted = wanted.then(queue -> withTopic(cluster, queue, topic));
     }
@@ -243,7 +243,7 @@ public final class Queues {
                 result ->
                     result instanceof MetadataResult.QueueReplaced(boolean isDone)
                         ? ServiceResult.ok(isDone)
-                        : ServiceResult.refused(ErrorCode.NOT_READY, "the cluster is not ready"));
+                        : ServiceResult.rejected(ErrorCode.NOT_READY, "the cluster is not ready"));
   }
 
   private static Optional<ServiceError> refusalOfNew(ServingCluster cluster, String name) {
@@ -279,7 +279,7 @@ public final class Queues {
 
   private static ServiceResult<Queue> withTopic(ServingCluster cluster, Queue queue, Topic topic) {
     if (topic.config().compacted()) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ErrorCode.TOPIC_COMPACTED,
           "topic " + topic.name() + " is compacted, so a queue would miss events");
     }
@@ -291,7 +291,7 @@ public final class Queues {
             .sum();
     if (queue.sources().size() >= MOST_TOPICS
         || partitions + topic.partitions() > MOST_PARTITIONS) {
-      return ServiceResult.refused(tooMany());
+      return ServiceResult.rejected(tooMany());
     }
     long fromMs = queue.settings().fromMs();
     StartFrom from =

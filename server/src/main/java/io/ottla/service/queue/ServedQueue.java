@@ -93,7 +93,7 @@ public record ServedQueue(
   public ServiceResult<ServedQueue> forWorkers() {
     return queue.webhook().isEmpty()
         ? ServiceResult.ok(this)
-        : ServiceResult.refused(
+        : ServiceResult.rejected(
             ErrorCode.GROUP_PROTOCOL, queue.name() + " is a webhook, and has no other workers");
   }
 
@@ -115,7 +115,7 @@ public record ServedQueue(
     for (QueuePartition partition : partitions) {
       Optional<T> answer = look.apply(partition);
       if (answer.isEmpty()) {
-        return ServiceResult.refused(partition.unavailable());
+        return ServiceResult.rejected(partition.unavailable());
       }
       all.add(answer.get());
     }

@@ -54,6 +54,6 @@ public final class ShareMembers {
   public ServiceResult<ServedQueue> ifEmpty(ServedQueue queue) {
     return of(queue).isEmpty()
         ? queue.forWorkers()
-        : ServiceResult.refused(ErrorCode.GROUP_ACTIVE, "the share group has members");
+        : ServiceResult.rejected(ErrorCode.GROUP_ACTIVE, "the share group has members");
   }
 }

@@ -205,7 +205,7 @@ public final class TakeEvents {
     }
 
     private <T> Optional<T> note(ServiceResult<T> answer) {
-      if (answer instanceof ServiceResult.Refused<T>(ServiceError refused)) {
+      if (answer instanceof ServiceResult.Rejected<T>(ServiceError refused)) {
         refusal = refused;
       }
       return answer instanceof ServiceResult.Ok<T>(T value) ? Optional.of(value) : Optional.empty();

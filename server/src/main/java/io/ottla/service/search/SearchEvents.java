@@ -49,7 +49,7 @@ public final class SearchEvents {
               Optional<SearchCursor> cursor = request.cursor().flatMap(SearchCursor::decode);
               Optional<ServiceError> refusal = refusal(found.topic(), request, cursor);
               return refusal.isPresent()
-                  ? ServiceResult.refused(refusal.get())
+                  ? ServiceResult.rejected(refusal.get())
                   : search(found, request, cursor);
             });
   }
@@ -110,7 +110,7 @@ public final class SearchEvents {
       fromLeaders &= leader.isPresent();
       Optional<PartitionReader> reader = leader.or(group::mostRecentReader);
       if (reader.isEmpty()) {
-        return ServiceResult.refused(unreadable(found));
+        return ServiceResult.rejected(unreadable(found));
       }
       partitions.add(new SearchedBatches.SearchedPartition(reader.get(), topic.id(), partition));
     }
@@ -121,7 +121,7 @@ public final class SearchEvents {
               : SearchPlan.begin(partitions, request.filter());
       return ServiceResult.ok(run(topic, request, plan, fromLeaders));
     } catch (IOException e) {
-      return ServiceResult.refused(unreadable(found));
+      return ServiceResult.rejected(unreadable(found));
     }
   }
 

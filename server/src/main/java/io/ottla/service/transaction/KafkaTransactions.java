@@ -59,7 +59,7 @@ public record KafkaTransactions(Permissions caller, TransactionCoordinators home
     if (state.hasMemory() || coordinator.find(name).isPresent()) {
       return ServiceResult.ok(Done.DONE);
     }
-    return ServiceResult.refused(
+    return ServiceResult.rejected(
         ErrorCode.OVERLOADED, "there is no memory for one more transactional id");
   }
 
@@ -150,25 +150,25 @@ public record KafkaTransactions(Permissions caller, TransactionCoordinators home
       TransactionCoordinator coordinator, String name, Ruled result) {
     var _ = isKept(coordinator, result);
     if (result.verdict() != TransactionResult.DONE) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ErrorCode.TRANSACTION_NOT_FOUND,
-          ServiceError.repeated(name) + " has no open transaction");
+          ServiceError.abbreviate(name) + " has no open transaction");
     }
     return ServiceResult.ok(Done.DONE);
   }
 
   private ServiceResult<TransactionCoordinator> home(ServingCluster cluster, String name) {
     if (!caller.allowTransactionalId(cluster.name(), name)) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ErrorCode.FORBIDDEN, "your rights do not include this transactional id");
     }
     if (!Names.isLabel(name)) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ErrorCode.INVALID_REQUEST, "a transactional id has 1 to 249 printable characters");
     }
     return cluster
         .allowTransactions()
-        .<ServiceResult<TransactionCoordinator>>map(ServiceResult::refused)
+        .<ServiceResult<TransactionCoordinator>>map(ServiceResult::rejected)
         .orElseGet(() -> ServiceResult.ok(homes.of(cluster, name)));
   }
 }

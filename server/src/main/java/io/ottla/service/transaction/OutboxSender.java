@@ -55,7 +55,8 @@ final class OutboxSender {
       return CompletableFuture.completedFuture(true);
     }
     if (wanted.isEmpty()) {
-      Loop.on(Thread.ofVirtual(), "promises-" + home.number() + "-" + group, this::turn).start();
+      Loop.create(Thread.ofVirtual(), "promises-" + home.number() + "-" + group, this::turn)
+          .start();
     }
     return wanted.computeIfAbsent(upTo, _ -> new CompletableFuture<>());
   }

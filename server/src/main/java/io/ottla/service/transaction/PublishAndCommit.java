@@ -158,7 +158,7 @@ public final class PublishAndCommit {
             .findAny()
             .orElse(null);
     if (partition == null || leases.stream().anyMatch(lease -> lease.place() != place)) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ServiceError.invalid(
               "accept", "accept must have leases that one take of this queue has answered"));
     }
@@ -230,7 +230,7 @@ public final class PublishAndCommit {
       ServingCluster cluster, TransactionRequest request, CommitStrategy strategy) {
     long startNanos = System.nanoTime();
     if (request.cluster().filter(name -> !name.equals(cluster.name())).isPresent()) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ServiceError.invalid("cluster", "the consumer belongs to cluster " + cluster.name()));
     }
     return produce
@@ -298,19 +298,19 @@ public final class PublishAndCommit {
       StoreTransactions state,
       Promise transaction) {
     if (state.promises().owedBytes() > MOST_OWED_BYTES) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ServiceError.of(
                   ErrorCode.OVERLOADED, "too many events of transactions wait for their partitions")
               .retrySoon());
     }
     if (transaction.claim().filter(token -> !state.hasMemoryFor(token.producer())).isPresent()) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ServiceError.of(ErrorCode.TOO_MANY_PRODUCERS, "there is no memory for one more producer")
               .retrySoon());
     }
     Optional<ServiceError> error =
         coordinator.group().shortage().map(ServiceError::diskFull).or(cluster::allowTransactions);
-    return error.isPresent() ? ServiceResult.refused(error.get()) : ServiceResult.ok(transaction);
+    return error.isPresent() ? ServiceResult.rejected(error.get()) : ServiceResult.ok(transaction);
   }
 
   private static ServiceResult<HomeVerdict> decide(TransactionCoordinator home, Promise promise) {
@@ -332,9 +332,9 @@ public final class PublishAndCommit {
         coordinator
             .state()
             .then(state -> proposeWithOffsets(coordinator, state, transaction, plan));
-    if (result instanceof ServiceResult.Refused<?>(ServiceError error)
+    if (result instanceof ServiceResult.Rejected<?>(ServiceError error)
         && error.code() == ErrorCode.COORDINATOR_CHANGED) {
-      return ServiceResult.refused(error.perhapsAppended());
+      return ServiceResult.rejected(error.possiblyAppended());
     }
     return result.map(granted -> recheckDuplicate(coordinator, transaction, granted.value()));
   }
@@ -345,7 +345,7 @@ public final class PublishAndCommit {
       Promise transaction,
       PlannedCommit plan) {
     if (commitsByItself(coordinator, plan.found())) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ServiceError.invalid(
               "consumer_id",
               "this consumer commits by itself, and so before its transaction: create"
@@ -410,36 +410,36 @@ public final class PublishAndCommit {
     return switch (ruled.verdict()) {
       case DONE, REPEATED -> ServiceResult.ok(ruled);
       case BUSY ->
-          ServiceResult.refused(
+          ServiceResult.rejected(
               ServiceError.of(
                       ErrorCode.NO_LEADER,
                       "the transaction cannot be decided now: a backup begins, or the queue's"
                           + " partition moves")
                   .retrySoon());
       case ALREADY_COMMITTED ->
-          ServiceResult.refused(
+          ServiceResult.rejected(
               ErrorCode.ALREADY_COMMITTED,
               "what was read is finished already, perhaps by an earlier attempt of this request: go"
                   + " on");
       case LEASE_LOST ->
-          ServiceResult.refused(
+          ServiceResult.rejected(
               ErrorCode.LEASE_LOST, "the lease no longer holds all its events: take the next ones");
       case SEQUENCE_REUSED ->
-          ServiceResult.refused(
+          ServiceResult.rejected(
               ErrorCode.SEQUENCE_REUSED,
               "this producer has sent another transaction under this sequence");
       case SEQUENCE_TOO_OLD ->
-          ServiceResult.refused(
+          ServiceResult.rejected(
               ServiceError.of(
                       ErrorCode.SEQUENCE_TOO_OLD, "what became of this sequence is forgotten")
-                  .perhapsAppended());
+                  .possiblyAppended());
       case NEEDS_ID, FENCED, UNKNOWN_ID, NOT_OPEN ->
           throw new IllegalStateException("not the verdict on a promise: " + ruled);
     };
   }
 
   private static <T> ServiceResult<T> tooLarge() {
-    return ServiceResult.refused(
+    return ServiceResult.rejected(
         ErrorCode.BATCH_TOO_LARGE,
         "a transaction must fit into 3.5 MiB, with its compressed events and its commits");
   }

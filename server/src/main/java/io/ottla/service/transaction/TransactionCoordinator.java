@@ -85,7 +85,7 @@ final class TransactionCoordinator {
   }
 
   private <T> ServiceResult<T> noLeader() {
-    return ServiceResult.refused(
+    return ServiceResult.rejected(
         CoordinatorErrors.ofOtherNode(
             CoordinatorErrors.noLeader("the transaction's data group"),
             group,
@@ -102,14 +102,14 @@ final class TransactionCoordinator {
       case Ruled ruled -> ServiceResult.ok(ruled);
       case CommandResult.NotAppended refused
           when refused.reason() == CommandResult.Reason.OVERLOADED ->
-          ServiceResult.refused(
+          ServiceResult.rejected(
               ServiceError.of(ErrorCode.OVERLOADED, refused.detail()).retrySoon());
       case CommandResult.NotAppended _ -> noLeader();
       default ->
-          ServiceResult.refused(
+          ServiceResult.rejected(
               ServiceError.of(ErrorCode.NOT_COMMITTED, "the transaction may or may not be decided")
                   .retrySoon()
-                  .perhapsAppended());
+                  .possiblyAppended());
     };
   }
 

@@ -72,7 +72,7 @@ public final class TransactionCoordinators implements AutoCloseable {
         if (state != null
             && state.isUsed()
             && of(cluster, group).tick(state, group.leader().map(Leadership::term).orElse(0L))) {
-          directory.activity().note();
+          directory.activity().markActive();
         }
       }
     }

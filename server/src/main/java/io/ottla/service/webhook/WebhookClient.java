@@ -73,7 +73,7 @@ public record WebhookClient(TargetRules rules, Duration timeout, Supplier<Socket
       }
     } catch (IOException e) {
       return new TargetAnswer(
-          Instant.now(), 0, ServiceError.repeated(String.valueOf(e.getMessage())), 0);
+          Instant.now(), 0, ServiceError.abbreviate(String.valueOf(e.getMessage())), 0);
     }
   }
 

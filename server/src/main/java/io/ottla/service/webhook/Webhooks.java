@@ -94,7 +94,7 @@ public final class Webhooks implements AutoCloseable {
         id -> {
           WebhookSender sender =
               new WebhookSender(this, queue.whole().only(one -> !one.group().isLedElsewhere()));
-          Loop.on(Thread.ofVirtual(), "webhook-" + id, () -> turn(id, sender)).start();
+          Loop.create(Thread.ofVirtual(), "webhook-" + id, () -> turn(id, sender)).start();
           return sender;
         });
   }
@@ -113,7 +113,7 @@ public final class Webhooks implements AutoCloseable {
       connection.rules().check(url);
       return ServiceResult.ok(url);
     } catch (IOException e) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ServiceError.invalid("url", "url cannot be used: " + e.getMessage()));
     }
   }

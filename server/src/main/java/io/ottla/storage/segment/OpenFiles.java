@@ -2,7 +2,7 @@ package io.ottla.storage.segment;
 
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
-import io.ottla.platform.disk.Exhaustion;
+import io.ottla.platform.disk.ResourceExhaustion;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.file.Path;
@@ -58,7 +58,7 @@ public final class OpenFiles {
       try {
         return disk.open(path, Disk.OpenMode.READ_WRITE);
       } catch (IOException e) {
-        if (Exhaustion.of(e).orElse(null) != Exhaustion.DESCRIPTORS
+        if (ResourceExhaustion.of(e).orElse(null) != ResourceExhaustion.DESCRIPTORS
             || System.nanoTime() - startedNanos > PATIENCE_NANOS) {
           throw e;
         }

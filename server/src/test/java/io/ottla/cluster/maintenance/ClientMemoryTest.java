@@ -84,7 +84,7 @@ class ClientMemoryTest {
       assertThat(refusal.code()).isEqualTo(ErrorCode.TOO_MANY_PRODUCERS);
       assertThat(refusal.code().retriable()).isTrue();
       assertThat(refusal.appended()).contains(Appended.NO);
-      assertThat(refusal.facts()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
+      assertThat(refusal.attributes()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
       value(publish(deployment, producers.get(1), 1, "there before"));
 
       nowMs.addAndGet(ProducerExpiry.UNUSED.toMillis() + 1);
@@ -104,7 +104,7 @@ class ClientMemoryTest {
       List<Long> accepted = new ArrayList<>();
       ServiceResult<ProduceResult> answer = null;
       long last = -1;
-      while (!(answer instanceof ServiceResult.Refused<ProduceResult>) && accepted.size() < 100) {
+      while (!(answer instanceof ServiceResult.Rejected<ProduceResult>) && accepted.size() < 100) {
         last = value(register(deployment)).id();
         answer = publish(deployment, last, 1, "first");
         accepted.add(last);
@@ -255,7 +255,7 @@ class ClientMemoryTest {
 
       assertThat(refusal.code()).isEqualTo(ErrorCode.TOO_MANY_CONSUMERS);
       assertThat(refusal.code().retriable()).isTrue();
-      assertThat(refusal.facts()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
+      assertThat(refusal.attributes()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
       value(publishWithout(deployment));
       value(cluster(deployment).submit(new MetadataCommand.ForgetConsumer(first), TIMEOUT));
       value(consumer(create));
@@ -279,7 +279,7 @@ class ClientMemoryTest {
 
       assertThat(consumers).hasSizeBetween(2, 10);
       assertThat(refusal.code()).isEqualTo(ErrorCode.TOO_MANY_GROUPS);
-      assertThat(refusal.facts()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
+      assertThat(refusal.attributes()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
       Consumers heartbeat = new Consumers(deployment.deployment(), coordinators);
       consumers.forEach(id -> value(heartbeat.heartbeat(id)));
       Awaitility.await()
@@ -299,7 +299,7 @@ class ClientMemoryTest {
       ServiceError refusal = refusal(create.create(TestDeployment.topicRequest("more", 2)));
 
       assertThat(refusal.code()).isEqualTo(ErrorCode.TOO_MANY_PARTITIONS);
-      assertThat(refusal.facts()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
+      assertThat(refusal.attributes()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
       assertThat(refusal(grow(deployment, 7)).code()).isEqualTo(ErrorCode.TOO_MANY_PARTITIONS);
       value(grow(deployment, 6));
       value(publishWithout(deployment));

@@ -2,7 +2,7 @@ package io.ottla.cluster.maintenance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Entry;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.DataCommand;
@@ -60,7 +60,7 @@ class CompactionPassTest {
 
   @BeforeEach
   void createPartition() throws IOException {
-    ForgetfulDisk disk = new ForgetfulDisk();
+    SimulatedDisk disk = new SimulatedDisk();
     store =
         new DataGroupStateMachine(
             1,

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeFiles;
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.testkit.Effort;
 import java.io.IOException;
@@ -34,7 +34,7 @@ class DeploymentBootstrapTest {
   /** A node that may have lost its power; what it has said may still be heard. */
   private static final class Node {
     private final String address;
-    private final ForgetfulDisk disk = new ForgetfulDisk();
+    private final SimulatedDisk disk = new SimulatedDisk();
     private final List<String> join;
     private NodeFile file;
 
@@ -73,13 +73,13 @@ class DeploymentBootstrapTest {
     /** Loses the power at some moment of a step, and starts again. */
     private void losePower(Map<String, NodeStatus> words, SplittableRandom random)
         throws IOException {
-      disk.cutPowerAfter(random.nextInt(12));
+      disk.failPowerAfter(random.nextInt(12));
       try {
         step(words);
-      } catch (ForgetfulDisk.PowerCutException e) {
+      } catch (SimulatedDisk.PowerFailureException e) {
         // It goes on below.
       }
-      disk.powerCut(new Random(random.nextLong()));
+      disk.powerCycle(new Random(random.nextLong()));
       file = files().open();
     }
 

@@ -9,7 +9,7 @@ import io.ottla.cluster.directory.identity.NodeFiles;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.reassignment.TransferSource;
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.platform.time.GuardedClock.TimeSource;
 import io.ottla.replication.api.ReplicationSettings;
@@ -41,7 +41,7 @@ final class GrowingNode {
 
   private final NodeConfig config;
   private final Map<String, GrowingNode> others;
-  private final ForgetfulDisk disk = new ForgetfulDisk();
+  private final SimulatedDisk disk = new SimulatedDisk();
   private final GuardedClock clock =
       GuardedClock.start(TimeSource.of(InstantSource.system()), Optional.empty());
   private NodeFile file;
@@ -121,15 +121,15 @@ final class GrowingNode {
   }
 
   void cutPowerAfter(int operations) {
-    disk.cutPowerAfter(operations);
+    disk.failPowerAfter(operations);
   }
 
   /** Loses the power at some moment of a step, and starts again, perhaps with more cuts. */
   void losePower(Map<String, NodeStatus> words, SplittableRandom random) throws IOException {
-    disk.cutPowerAfter(random.nextInt(random.nextBoolean() ? 20 : 400));
+    disk.failPowerAfter(random.nextInt(random.nextBoolean() ? 20 : 400));
     try {
       step(words);
-    } catch (ForgetfulDisk.PowerCutException e) {
+    } catch (SimulatedDisk.PowerFailureException e) {
       // It goes on below.
     }
     restart(random);
@@ -137,16 +137,16 @@ final class GrowingNode {
 
   void restart(SplittableRandom random) throws IOException {
     for (int cuts = random.nextInt(3); ; cuts--) {
-      disk.powerCut(new Random(random.nextLong()));
+      disk.powerCycle(new Random(random.nextLong()));
       if (cuts > 0) {
-        disk.cutPowerAfter(random.nextInt(60));
+        disk.failPowerAfter(random.nextInt(60));
       }
       try {
         start();
         if (cuts <= 0) {
           return;
         }
-      } catch (ForgetfulDisk.PowerCutException e) {
+      } catch (SimulatedDisk.PowerFailureException e) {
         // It starts again.
       }
     }

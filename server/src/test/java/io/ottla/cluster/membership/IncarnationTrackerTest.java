@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeFiles;
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -28,11 +28,11 @@ class IncarnationTrackerTest {
 
   /** A process on a disk. */
   private final class Machine {
-    final ForgetfulDisk disk;
+    final SimulatedDisk disk;
     final IncarnationTracker witness;
     NodeFile file;
 
-    Machine(ForgetfulDisk disk) throws IOException {
+    Machine(SimulatedDisk disk) throws IOException {
       this.disk = disk;
       NodeFiles files = new NodeFiles(disk, HOME);
       witness = new IncarnationTracker(files, nowNanos);
@@ -41,8 +41,8 @@ class IncarnationTrackerTest {
 
     /** Starts another process, on a copy of the disk as a power cut would leave it. */
     Machine again(Random random) throws IOException {
-      ForgetfulDisk left = disk.fork();
-      left.powerCut(random);
+      SimulatedDisk left = disk.fork();
+      left.powerCycle(random);
       return new Machine(left);
     }
 
@@ -86,16 +86,16 @@ class IncarnationTrackerTest {
 
   @BeforeEach
   void found() throws IOException {
-    List<ForgetfulDisk> disks = new ArrayList<>();
+    List<SimulatedDisk> disks = new ArrayList<>();
     List<UUID> nodes = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
-      ForgetfulDisk disk = new ForgetfulDisk();
+      SimulatedDisk disk = new SimulatedDisk();
       disk.createDirectoriesDurably(HOME);
       disks.add(disk);
       nodes.add(new NodeFiles(disk, HOME).open().uuid());
     }
     UUID deployment = UUID.randomUUID();
-    for (ForgetfulDisk disk : disks) {
+    for (SimulatedDisk disk : disks) {
       NodeFiles files = new NodeFiles(disk, HOME);
       files.write(files.open().memberOf(deployment, nodes, List.of()));
     }
@@ -150,7 +150,7 @@ class IncarnationTrackerTest {
 
   @Test
   void anImageOfARunningNodeIsKnownByItsBeatAfterAPowerCutOfAll() throws IOException {
-    ForgetfulDisk image = third.disk.fork();
+    SimulatedDisk image = third.disk.fork();
     pass(2 * IncarnationTracker.BEAT_NANOS + STEP_NANOS, first, second, third);
     Machine witness = first.again();
     Machine old = new Machine(image);
@@ -216,7 +216,7 @@ class IncarnationTrackerTest {
 
   @Test
   void aDiskThatRefusesToBeWrittenShutsNobodyOut() throws IOException {
-    third.disk.cutPowerAfter(0);
+    third.disk.failPowerAfter(0);
     first = first.again();
 
     pass(2 * IncarnationTracker.BEAT_NANOS, first, third);
@@ -239,7 +239,7 @@ class IncarnationTrackerTest {
       int one = random.nextInt(all.length);
       switch (random.nextInt(12)) {
         case 0 -> all[one] = startAfterACutStart(all[one], random);
-        case 1 -> all[one].disk.cutPowerAfter(random.nextInt(20));
+        case 1 -> all[one].disk.failPowerAfter(random.nextInt(20));
         case 2, 3, 4, 5 -> words.set(one, all[one].word());
         default -> all[one].hear(words.stream().filter(_ -> random.nextInt(3) > 0).toList());
       }
@@ -252,15 +252,15 @@ class IncarnationTrackerTest {
   }
 
   private Machine startAfterACutStart(Machine before, Random random) throws IOException {
-    ForgetfulDisk disk = before.disk.fork();
-    disk.powerCut(random);
-    disk.cutPowerAfter(random.nextInt(30));
+    SimulatedDisk disk = before.disk.fork();
+    disk.powerCycle(random);
+    disk.failPowerAfter(random.nextInt(30));
     try {
       var _ = new Machine(disk);
     } catch (IOException e) {
       // The power went while the file was read or mended.
     }
-    disk.powerCut(random);
+    disk.powerCycle(random);
     return new Machine(disk);
   }
 }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.TopologyCommand;
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Entry;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
@@ -70,7 +70,7 @@ class NodeFormatsTest {
       state.apply(new Entry(index, 1, 1_000, payload));
     }
     golden.add("the state in a checkpoint", state.capture().state());
-    ForgetfulDisk disk = new ForgetfulDisk();
+    SimulatedDisk disk = new SimulatedDisk();
     Path data = Path.of("/");
     DeploymentView first = BootstrapState.on(List.of(cluster()), 2, 3, "{}").view();
     new BootstrapState(new UUID(0, 5), first).write(disk, data);

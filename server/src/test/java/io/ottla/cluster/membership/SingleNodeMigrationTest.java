@@ -3,7 +3,7 @@ package io.ottla.cluster.membership;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -124,7 +124,7 @@ class SingleNodeMigrationTest {
           for (GrowingNode node : List.of(node(1), node(2), node(3))) {
             try {
               node.step(words());
-            } catch (ForgetfulDisk.PowerCutException e) {
+            } catch (SimulatedDisk.PowerFailureException e) {
               node.restart(new SplittableRandom(cutAt));
               wasCut = true;
             }

@@ -13,7 +13,7 @@ import io.ottla.cluster.placement.Reassignment;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.TopologyCommand;
 import io.ottla.platform.disk.Disk;
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.platform.time.GuardedClock.TimeSource;
 import io.ottla.state.metadata.ClusterIdentity;
@@ -82,7 +82,7 @@ class MoveModelTest {
     isHostile = false;
     for (int step = 0; step < 10; step++) {
       for (ModelNode node : nodes.values()) {
-        node.disk.cutPowerAfter(Integer.MAX_VALUE);
+        node.disk.failPowerAfter(Integer.MAX_VALUE);
         node.seen = log.size() - 1;
         node.attempt(0);
         node.attempt(1);
@@ -118,7 +118,7 @@ class MoveModelTest {
       assertThat(step).as("moves stand still, seed %d", seed).isLessThan(20_000L * (finished + 1));
       ModelNode node = nodes.get(NODES.get(random.nextInt(3)));
       switch (random.nextInt(60)) {
-        case 0 -> node.disk.cutPowerAfter(random.nextInt(120));
+        case 0 -> node.disk.failPowerAfter(random.nextInt(120));
         case 1 ->
             log.getLast()
                 .moveOf(NAME)
@@ -178,7 +178,7 @@ class MoveModelTest {
 
   private final class ModelNode implements ReassignmentContext {
     final int id;
-    final ForgetfulDisk disk = new ForgetfulDisk();
+    final SimulatedDisk disk = new SimulatedDisk();
     final Map<Long, TransferSource> offers = new HashMap<>();
     BrokerDirectories homes;
     AssignmentReconciler keeper;
@@ -202,7 +202,7 @@ class MoveModelTest {
 
     /** Sometimes the node comes back with an older view, which it should never have. */
     void restart() throws IOException {
-      disk.powerCut(random);
+      disk.powerCycle(random);
       runs = false;
       isToStart = false;
       offers.clear();

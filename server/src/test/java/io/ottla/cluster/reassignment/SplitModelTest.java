@@ -10,7 +10,7 @@ import io.ottla.cluster.placement.BrokerAssignment;
 import io.ottla.cluster.placement.Reassignment;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.TopologyCommand;
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.CheckpointStore;
 import io.ottla.replication.api.Entry;
@@ -105,7 +105,7 @@ class SplitModelTest {
         assertThat(step).as("the split stands still, seed %d", seed).isLessThan(20_000);
         ModelNode node = nodes.get(random.nextInt(3));
         switch (random.nextInt(40)) {
-          case 0, 1, 2, 3 -> node.disk.cutPowerAfter(random.nextInt(150));
+          case 0, 1, 2, 3 -> node.disk.failPowerAfter(random.nextInt(150));
           case 4 -> node.loseDisk();
           case 5 -> node.restart();
           case 6, 7 -> apply(new TopologyCommand.FinishSplit(1));
@@ -168,7 +168,7 @@ class SplitModelTest {
 
   private final class ModelNode implements ReassignmentContext {
     final int id;
-    ForgetfulDisk disk;
+    SimulatedDisk disk;
     List<ParentReplica> parents;
     BrokerDirectories homes;
     int seen;
@@ -183,7 +183,7 @@ class SplitModelTest {
     }
 
     void loseDisk() throws IOException {
-      disk = new ForgetfulDisk();
+      disk = new SimulatedDisk();
       disk.createDirectoriesDurably(HOME);
       homes = MoveModelTest.homes(disk, ClusterFile.creating(MoveModelTest.CLUSTER, -1), true);
       homes.announce();
@@ -196,7 +196,7 @@ class SplitModelTest {
     }
 
     void restart() throws IOException {
-      disk.powerCut(random);
+      disk.powerCycle(random);
       runs = false;
       homes = MoveModelTest.homes(disk, MoveModelTest.file(disk), true);
       homes.open();

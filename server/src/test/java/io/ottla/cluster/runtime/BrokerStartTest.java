@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.cluster.directory.space.Shortage;
 import io.ottla.platform.disk.Disk;
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.transport.RaftBrokerConfig;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
 import io.ottla.state.metadata.MetadataStateMachine;
@@ -34,7 +34,7 @@ class BrokerStartTest {
 
     @Override
     public Disk disk() {
-      return new ForgetfulDisk();
+      return new SimulatedDisk();
     }
 
     @Override

@@ -163,7 +163,7 @@ public final class ClientHeap {
         threads.execute(
             () -> {
               try {
-                if (step.take(id) instanceof ServiceResult.Refused<?>(ServiceError refusal)) {
+                if (step.take(id) instanceof ServiceResult.Rejected<?>(ServiceError refusal)) {
                   refusals.get(refusal.code()).incrementAndGet();
                 }
               } finally {

@@ -148,7 +148,7 @@ class DeploymentTest {
         ServiceError refusal = refusal(create.create(TestDeployment.clusterRequest(name, 1)));
 
         assertThat(refusal.code()).as(name).isEqualTo(ErrorCode.INVALID_REQUEST);
-        assertThat(refusal.facts()).contains(new ErrorDetail.Field("log_directory"));
+        assertThat(refusal.attributes()).contains(new ErrorDetail.Field("log_directory"));
       }
 
       value(create.create(TestDeployment.clusterRequest("deployment.test", 1)));
@@ -216,11 +216,12 @@ class DeploymentTest {
       assertThat(refusal(create.create(TestDeployment.topicRequest("__x", 1))).code())
           .isEqualTo(ErrorCode.INTERNAL_TOPIC);
       for (String name : List.of(".", "..", "a/b", "", "ä", "x".repeat(250))) {
-        assertThat(refusal(create.create(TestDeployment.topicRequest(name, 1))).facts())
+        assertThat(refusal(create.create(TestDeployment.topicRequest(name, 1))).attributes())
             .contains(new ErrorDetail.Field("name"));
       }
       for (int partitions : List.of(0, -1, 1_001)) {
-        assertThat(refusal(create.create(TestDeployment.topicRequest("t", partitions))).facts())
+        assertThat(
+                refusal(create.create(TestDeployment.topicRequest("t", partitions))).attributes())
             .contains(new ErrorDetail.Field("partitions"));
       }
 
@@ -241,7 +242,7 @@ class DeploymentTest {
       assertThat(value(describe.one(Optional.empty(), "liked")).cluster()).isEqualTo("c1");
       ServiceError required = refusal(describe.one(Optional.empty(), "__consumer_offsets"));
       assertThat(required.code()).isEqualTo(ErrorCode.CLUSTER_REQUIRED);
-      assertThat(required.facts()).contains(new ErrorDetail.Candidates(List.of("c1", "c2")));
+      assertThat(required.attributes()).contains(new ErrorDetail.Candidates(List.of("c1", "c2")));
     }
   }
 }

@@ -86,7 +86,7 @@ class FullDiskTest {
       assertThat(refused.code()).isEqualTo(ErrorCode.DISK_FULL);
       assertThat(refused.code().retriable()).isTrue();
       assertThat(refused.appended()).contains(Appended.NO);
-      assertThat(refused.facts()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
+      assertThat(refused.attributes()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
       assertThat(refused.detail()).contains("broker-", "90000000", "100000000");
       assertThat(refusal(new Topics(deployment.deployment()).create(topicRequest("new"))).code())
           .isEqualTo(ErrorCode.DISK_FULL);

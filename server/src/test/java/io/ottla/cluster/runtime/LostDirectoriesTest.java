@@ -333,7 +333,7 @@ class LostDirectoriesTest {
     ServiceError required =
         refusal(new Topics(deployment.deployment()).create(TestDeployment.topicRequest("u", 1)));
     assertThat(required.code()).isEqualTo(ErrorCode.CLUSTER_REQUIRED);
-    assertThat(required.facts()).contains(new ErrorDetail.Candidates(List.of("c1", "c2")));
+    assertThat(required.attributes()).contains(new ErrorDetail.Candidates(List.of("c1", "c2")));
   }
 
   @Test

@@ -45,7 +45,7 @@ class LostElectionTest {
           .atMost(Duration.ofSeconds(6))
           .until(
               () ->
-                  publish(deployment, Duration.ofMillis(100)) instanceof ServiceResult.Refused<?>);
+                  publish(deployment, Duration.ofMillis(100)) instanceof ServiceResult.Rejected<?>);
       for (Path obstacle : obstacles) {
         Files.delete(obstacle);
       }

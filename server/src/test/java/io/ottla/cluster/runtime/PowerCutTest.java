@@ -7,7 +7,7 @@ import io.ottla.cluster.runtime.PowerHistory.Event;
 import io.ottla.cluster.runtime.PowerHistory.Promised;
 import io.ottla.cluster.runtime.PowerLife.Instant;
 import io.ottla.cluster.runtime.PowerLife.Shape;
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionReader;
@@ -67,17 +67,17 @@ class PowerCutTest {
     for (int moment = 0; moment < moments.size() && cuts < CUTS; moment++) {
       for (int i = 0; i < CUTS_OF_A_MOMENT && cuts < CUTS; i++) {
         String as = "seed %d moment %d cut %d".formatted(seed, moment, i);
-        ForgetfulDisk disk = moments.get(moment).disk().fork();
+        SimulatedDisk disk = moments.get(moment).disk().fork();
         Promised promised = moments.get(moment).promised();
         int victim = random.nextInt(4);
         if (victim == 0) {
-          disk.powerCut(new Random(random.nextLong()), root.resolve("c1/broker-" + (1 + i % 3)));
+          disk.powerCycle(new Random(random.nextLong()), root.resolve("c1/broker-" + (1 + i % 3)));
         } else {
-          disk.powerCut(new Random(random.nextLong()));
+          disk.powerCycle(new Random(random.nextLong()));
         }
         cuts++;
         boolean start = cuts % START_EVERY == 0;
-        ForgetfulDisk again = start ? disk.fork() : null;
+        SimulatedDisk again = start ? disk.fork() : null;
         judge.judge(disk, promised, as);
         if (start) {
           start(again, root, shape, promised, as);
@@ -87,10 +87,10 @@ class PowerCutTest {
   }
 
   /** A cluster starts from what is left, has everything, and goes on. */
-  private void start(ForgetfulDisk disk, Path root, Shape shape, Promised promised, String as)
+  private void start(SimulatedDisk disk, Path root, Shape shape, Promised promised, String as)
       throws IOException {
     Path left = data.resolve("left");
-    disk.writeTo(root, new SystemDisk(), left);
+    disk.copyTo(root, new SystemDisk(), left);
     try (var deployment = TestDeployment.open(PowerLife.config(new SystemDisk(), left))) {
       deployment.awaitReady();
       await()

@@ -6,8 +6,8 @@ import io.ottla.cluster.append.Event;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.runtime.PowerHistory.Promised;
 import io.ottla.platform.disk.Disk;
-import io.ottla.platform.disk.ForgetfulDisk;
 import io.ottla.platform.disk.MirroredDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.JournalMirror;
@@ -65,7 +65,7 @@ final class PowerLife {
   private final PowerHistory history = new PowerHistory();
   private final AtomicInteger counter = new AtomicInteger();
   private final List<Instant> instants = new ArrayList<>();
-  private ForgetfulDisk model = new ForgetfulDisk();
+  private SimulatedDisk model = new SimulatedDisk();
   private long nextAtNanos;
   private int skip;
   private Shape shape;
@@ -75,9 +75,9 @@ final class PowerLife {
   private record Lost(int broker, int group, Path journal) {}
 
   /** What the disk held at one moment, forced or not, and what was promised. */
-  record Instant(ForgetfulDisk disk, Promised promised) {}
+  record Instant(SimulatedDisk disk, Promised promised) {}
 
-  private record Killed(ForgetfulDisk disk, Promised promised, Lost lost) {}
+  private record Killed(SimulatedDisk disk, Promised promised, Lost lost) {}
 
   /** The cluster's groups and topics, which never change. */
   record Shape(UUID clusterId, List<GroupSpec> groups, List<Topic> topics) {}
@@ -132,14 +132,14 @@ final class PowerLife {
         }
         killed = live(deployment, each, instantsEach);
       } finally {
-        model.afterEach(() -> {});
+        model.setOperationListener(() -> {});
         JournalMirror.forget(root);
       }
       // The page cache survives a kill, and what it holds is still not forced.
       Disk real = new SystemDisk();
       real.deleteTree(root);
       model = killed.disk().fork();
-      model.writeTo(root, real, root);
+      model.copyTo(root, real, root);
       history.goBackTo(killed.promised());
       lost = killed.lost();
     }
@@ -188,7 +188,7 @@ final class PowerLife {
   private Killed live(TestDeployment deployment, Duration each, int instantsEach) {
     long endNanos = System.nanoTime() + each.toNanos();
     long pauseNanos = each.toNanos() / instantsEach;
-    model.afterEach(() -> mayKeep(pauseNanos));
+    model.setOperationListener(() -> mayKeep(pauseNanos));
     List<Thread> producers = new ArrayList<>();
     for (int i = 0; i < PRODUCERS; i++) {
       Random choices = new Random(random.nextLong());
@@ -205,7 +205,7 @@ final class PowerLife {
     while (System.nanoTime() - endNanos < 0) {
       act(deployment, endNanos);
     }
-    ForgetfulDisk disk = model;
+    SimulatedDisk disk = model;
     Killed killed;
     synchronized (disk) {
       killed = new Killed(disk.fork(), history.now(), lost);

@@ -200,7 +200,7 @@ public final class TestDeployment implements AutoCloseable {
   public static <T> T value(ServiceResult<T> answer) {
     return switch (answer) {
       case ServiceResult.Ok<T>(T value) -> value;
-      case ServiceResult.Refused<T>(ServiceError refusal) ->
+      case ServiceResult.Rejected<T>(ServiceError refusal) ->
           throw new AssertionError("refused: " + refusal);
     };
   }
@@ -209,7 +209,7 @@ public final class TestDeployment implements AutoCloseable {
   public static ServiceError refusal(ServiceResult<?> answer) {
     return switch (answer) {
       case ServiceResult.Ok<?>(Object value) -> throw new AssertionError("not refused: " + value);
-      case ServiceResult.Refused<?>(ServiceError refusal) -> refusal;
+      case ServiceResult.Rejected<?>(ServiceError refusal) -> refusal;
     };
   }
 

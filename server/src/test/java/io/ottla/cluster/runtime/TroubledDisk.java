@@ -3,7 +3,7 @@ package io.ottla.cluster.runtime;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
 import io.ottla.platform.disk.DiskSpace;
-import io.ottla.platform.disk.PassingFile;
+import io.ottla.platform.disk.ForwardingDiskFile;
 import io.ottla.platform.disk.SystemDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -110,7 +110,7 @@ public class TroubledDisk implements Disk {
     real.writeDurably(path, bytes);
   }
 
-  private final class TroubledFile extends PassingFile {
+  private final class TroubledFile extends ForwardingDiskFile {
     private final Path path;
 
     TroubledFile(DiskFile file, Path path) {

@@ -50,7 +50,7 @@ class UnansweredTopicTest {
       ServiceResult<TopicDescription> again = patient.create(TestDeployment.topicRequest("t", 2));
       ServiceResult<TopicDescription> third = patient.create(TestDeployment.topicRequest("t", 2));
 
-      assertThat(first).isInstanceOf(ServiceResult.Refused.class);
+      assertThat(first).isInstanceOf(ServiceResult.Rejected.class);
       assertThat(codeOf(other)).isEqualTo(ErrorCode.TOPIC_EXISTS);
       assertThat(again).isInstanceOf(ServiceResult.Ok.class);
       assertThat(codeOf(third)).isEqualTo(ErrorCode.TOPIC_EXISTS);
@@ -86,13 +86,15 @@ class UnansweredTopicTest {
           .until(
               () -> {
                 var found = deployment.readyTopic(Optional.empty(), "t");
-                assertThat(found).isInstanceOf(ServiceResult.Refused.class);
+                assertThat(found).isInstanceOf(ServiceResult.Rejected.class);
                 return codeOf(found) == ErrorCode.CLUSTER_REQUIRED;
               });
     }
   }
 
   private static ErrorCode codeOf(ServiceResult<?> answer) {
-    return answer instanceof ServiceResult.Refused<?>(ServiceError refusal) ? refusal.code() : null;
+    return answer instanceof ServiceResult.Rejected<?>(ServiceError refusal)
+        ? refusal.code()
+        : null;
   }
 }

@@ -106,7 +106,7 @@ class EventJsonTest {
 
   @Test
   void writesTheOutcomesOfABatch() {
-    ServiceError failed = ServiceError.of(ErrorCode.NOT_COMMITTED, "x").perhapsAppended();
+    ServiceError failed = ServiceError.of(ErrorCode.NOT_COMMITTED, "x").possiblyAppended();
     ServiceError refused = ServiceError.of(ErrorCode.NO_LEADER, "x").notAppended();
     JsonBuffer out = new JsonBuffer(16);
 

@@ -162,7 +162,7 @@ class FieldsTest {
   private static void assertField(String field, ThrowingCallable call) {
     InvalidJsonException e = catchThrowableOfType(InvalidJsonException.class, call);
     assertThat(e).as(field).isNotNull();
-    assertThat(e.refusal().facts()).contains(new ErrorDetail.Field(field));
+    assertThat(e.refusal().attributes()).contains(new ErrorDetail.Field(field));
   }
 
   private static Fields body(String json) {

@@ -172,7 +172,7 @@ class LinesTest {
   void refusesALineWithoutItsKey(String pointer, String line) throws InvalidJsonException {
     InvalidJsonException refused = catchInvalid(KeyPointer.parse("key", pointer), line);
 
-    assertThat(refused.refusal().facts()).contains(new ErrorDetail.Field("key"));
+    assertThat(refused.refusal().attributes()).contains(new ErrorDetail.Field("key"));
   }
 
   @ParameterizedTest
@@ -181,7 +181,7 @@ class LinesTest {
     InvalidJsonException refused =
         catchThrowableOfType(InvalidJsonException.class, () -> KeyPointer.parse("key", pointer));
 
-    assertThat(refused.refusal().facts()).contains(new ErrorDetail.Field("key"));
+    assertThat(refused.refusal().attributes()).contains(new ErrorDetail.Field("key"));
   }
 
   @Test

@@ -133,7 +133,7 @@ class ProduceBodyTest {
         refusal(
             "{\"topic\":\"t\",\"events\":[{},{\"sequence\":1}]}".getBytes(UTF_8), Beside.NOTHING);
 
-    assertThat(refusal.facts())
+    assertThat(refusal.attributes())
         .contains(new ErrorDetail.Field("sequence"), new ErrorDetail.Index(1));
   }
 
@@ -219,7 +219,7 @@ class ProduceBodyTest {
     ServiceError refusal = refusal(body.getBytes(UTF_8));
 
     assertThat(refusal.code()).isEqualTo(ErrorCode.INVALID_REQUEST);
-    assertThat(refusal.facts())
+    assertThat(refusal.attributes())
         .contains(new ErrorDetail.Field(field))
         .noneMatch(ErrorDetail.Index.class::isInstance);
     assertThat(refusal.detail()).doesNotContain("Exception", "tools.", "io.ottla").endsWith(".");
@@ -234,11 +234,12 @@ class ProduceBodyTest {
     ServiceError topicInEvent =
         refusal("{\"topic\":\"a\",\"events\":[{\"topic\":\"a\"}]}".getBytes(UTF_8));
 
-    assertThat(unknown.facts()).contains(new ErrorDetail.Field("keys"), new ErrorDetail.Index(2));
-    assertThat(noObject.facts())
+    assertThat(unknown.attributes())
+        .contains(new ErrorDetail.Field("keys"), new ErrorDetail.Index(2));
+    assertThat(noObject.attributes())
         .contains(new ErrorDetail.Field("events"), new ErrorDetail.Index(1));
-    assertThat(broken.facts()).contains(new ErrorDetail.Index(0));
-    assertThat(topicInEvent.facts())
+    assertThat(broken.attributes()).contains(new ErrorDetail.Index(0));
+    assertThat(topicInEvent.attributes())
         .contains(new ErrorDetail.Index(0), new ErrorDetail.Field("topic"));
   }
 
@@ -313,7 +314,7 @@ class ProduceBodyTest {
     assertThat(refusal(deep.getBytes(UTF_8)).detail()).contains("deeper");
     assertThat(refusal(deepObjects.getBytes(UTF_8)).detail()).contains("deeper");
     assertThat(refusal(many.getBytes(UTF_8)).code()).isEqualTo(ErrorCode.BATCH_TOO_LARGE);
-    assertThat(refusal(headers.getBytes(UTF_8)).facts())
+    assertThat(refusal(headers.getBytes(UTF_8)).attributes())
         .contains(new ErrorDetail.Field("header_list"));
   }
 
@@ -337,7 +338,7 @@ class ProduceBodyTest {
         new String[] {"topic", "cluster", "timeout_ms", "producer_id", "sequence"}) {
       String value = field.equals("topic") || field.equals("cluster") ? "\"t\"" : "1";
       byte[] twice = ("{\"" + field + "\":" + value + "}").getBytes(UTF_8);
-      assertThat(refusal(twice, beside).facts()).contains(new ErrorDetail.Field(field));
+      assertThat(refusal(twice, beside).attributes()).contains(new ErrorDetail.Field(field));
     }
   }
 

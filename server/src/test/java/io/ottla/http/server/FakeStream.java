@@ -45,7 +45,7 @@ final class FakeStream implements ProduceStream {
   ServiceResult<ProduceStream> open(StreamRequest asked) {
     request = asked;
     return asked.topic().equals("none")
-        ? ServiceResult.refused(
+        ? ServiceResult.rejected(
             ServiceError.of(ErrorCode.TOPIC_NOT_FOUND, "there is no topic none").notAppended())
         : ServiceResult.ok(this);
   }

@@ -102,9 +102,10 @@ class ItemsTest {
     ServiceError unknown = refusal(Map.of("topic", "t"), "[{\"value\":1},{\"log\":1}]");
     ServiceError tooLarge = refusal(Map.of("topic", "t"), "[{},{},{\"key\":\"too large\"}]");
 
-    assertThat(unknown.facts()).contains(new ErrorDetail.Index(1), new ErrorDetail.Field("log"));
+    assertThat(unknown.attributes())
+        .contains(new ErrorDetail.Index(1), new ErrorDetail.Field("log"));
     assertThat(unknown.detail()).contains("items=value");
-    assertThat(tooLarge.facts()).contains(new ErrorDetail.Index(2));
+    assertThat(tooLarge.attributes()).contains(new ErrorDetail.Index(2));
     assertThat(stream.values).isEmpty();
   }
 
@@ -114,7 +115,7 @@ class ItemsTest {
     String body =
         IntStream.range(0, 10).mapToObj(_ -> large).collect(Collectors.joining(",", "[", "]"));
     stream.refusesFrom = 5;
-    stream.refusal = ServiceError.of(ErrorCode.NOT_COMMITTED, "by the test").perhapsAppended();
+    stream.refusal = ServiceError.of(ErrorCode.NOT_COMMITTED, "by the test").possiblyAppended();
 
     Reply.Whole reply = post(Map.of("topic", "t", "items", "value"), body);
 

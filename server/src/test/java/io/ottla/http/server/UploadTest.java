@@ -481,7 +481,7 @@ class UploadTest {
   void whatIsRefusedIsAnsweredWhileTheClientGoesOnSending() throws IOException {
     stream.keeps = false;
     stream.refusesFrom = 0;
-    stream.refusal = ServiceError.of(ErrorCode.NOT_COMMITTED, "by the test").perhapsAppended();
+    stream.refusal = ServiceError.of(ErrorCode.NOT_COMMITTED, "by the test").possiblyAppended();
     byte[] lines = "12345\n".repeat(20_000).getBytes(UTF_8);
     try (RawHttp http = new RawHttp(server.port())) {
       http.send(head(VALUES, "Transfer-Encoding: chunked\r\n"));

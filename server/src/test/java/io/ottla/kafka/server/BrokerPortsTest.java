@@ -132,7 +132,7 @@ class BrokerPortsTest {
   private static <T> T value(ServiceResult<T> answer) {
     return switch (answer) {
       case ServiceResult.Ok<T>(T value) -> value;
-      case ServiceResult.Refused<T> refused -> throw new AssertionError("refused: " + refused);
+      case ServiceResult.Rejected<T> refused -> throw new AssertionError("refused: " + refused);
     };
   }
 
@@ -285,8 +285,8 @@ class BrokerPortsTest {
     var refused = useCases.clusters().alter("c1", OptionalInt.of(usual.getLocalPort()));
     assertThat(refused)
         .isInstanceOfSatisfying(
-            ServiceResult.Refused.class,
-            refusal -> assertThat(refusal.refusal().code()).isEqualTo(ErrorCode.PORT_IN_USE));
+            ServiceResult.Rejected.class,
+            refusal -> assertThat(refusal.error().code()).isEqualTo(ErrorCode.PORT_IN_USE));
     assertThat(open(described("c1"))).isEqualTo(before);
 
     ClusterDescription closed =

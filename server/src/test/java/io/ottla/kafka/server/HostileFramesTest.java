@@ -34,7 +34,7 @@ class HostileFramesTest {
 
       send(service, FRAMES);
 
-      assertThat(service.memory.takenBytes()).as("seed %d", SEED).isZero();
+      assertThat(service.memory.reservedBytes()).as("seed %d", SEED).isZero();
       assertThat(service.answerTo(healthy)).as("seed %d", SEED).isEqualTo(answer);
       assertThat(heapBytes() - heapBefore).as("heap, seed %d", SEED).isLessThan(MOST_HEAP_BYTES);
     }

@@ -70,7 +70,7 @@ class KafkaConnectionTest {
       half.putInt(10 << 20).putShort(ApiKeys.PRODUCE.id).putShort((short) 9).putInt(1);
 
       assertThat(service.answerTo(half.array())).isEmpty();
-      assertThat(service.memory.takenBytes()).isZero();
+      assertThat(service.memory.reservedBytes()).isZero();
     }
   }
 
@@ -180,7 +180,7 @@ class KafkaConnectionTest {
 
       assertThat(events).containsExactly("published", "published", "heartbeat");
       assertThat(correlationIds(answers)).containsExactly(3);
-      assertThat(service.memory.takenBytes()).isZero();
+      assertThat(service.memory.reservedBytes()).isZero();
     }
   }
 
@@ -232,7 +232,7 @@ class KafkaConnectionTest {
     Api<?> produce = Api.of(ApiKeys.PRODUCE, 3, 9, Api.LARGE, _ -> new Response.Pending(fails));
     try (TestService service = new TestService(List.of(produce))) {
       assertThat(service.answerTo(produce((short) 1, 1))).isEmpty();
-      assertThat(service.memory.takenBytes()).isZero();
+      assertThat(service.memory.reservedBytes()).isZero();
     }
   }
 

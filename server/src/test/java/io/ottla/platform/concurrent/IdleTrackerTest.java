@@ -11,81 +11,81 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class IdleTrackerTest {
-  private static final Duration PAUSE = Duration.ofMillis(1);
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration INTERVAL = Duration.ofMillis(1);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  private final IdleTracker activity = new IdleTracker(Duration.ofMillis(200));
+  private final IdleTracker idleTracker = new IdleTracker(Duration.ofMillis(200));
   private final AtomicInteger runs = new AtomicInteger();
 
   @Test
-  void aNoteWakesAllWhoSleep() {
-    await().until(activity::isIdle);
-    var sleepers = List.of(activity.whenActive(), activity.whenActive());
-    assertThat(sleepers).noneMatch(Future::isDone);
+  void activityWakesAllWaiters() {
+    await().until(idleTracker::isIdle);
+    var waiters = List.of(idleTracker.whenActive(), idleTracker.whenActive());
+    assertThat(waiters).noneMatch(Future::isDone);
 
-    activity.note();
+    idleTracker.markActive();
 
-    assertThat(sleepers).allMatch(Future::isDone);
+    assertThat(waiters).allMatch(Future::isDone);
   }
 
   @Test
-  void aRecurringTaskKeepsItsPaceOnlyWhileSomethingHappens() {
-    try (var task = new RecurringTask("counting", PAUSE, activity, runs::incrementAndGet)) {
+  void recurringTaskRunsAtFullRateOnlyWhileActive() {
+    try (var task = new RecurringTask("counting", INTERVAL, idleTracker, runs::incrementAndGet)) {
       task.start(Thread.ofVirtual());
 
-      assertSleepsAndWakes();
+      assertBacksOffAndResumes();
     }
   }
 
   @Test
-  void aChoreKeepsItsPaceOnlyWhileSomethingHappens() throws IOException {
-    IoScheduler chores = new IoScheduler("counting");
-    chores.every(PAUSE, activity, runs::incrementAndGet, _ -> {});
+  void scheduledIoTaskRunsAtFullRateOnlyWhileActive() throws IOException {
+    IoScheduler scheduler = new IoScheduler("counting");
+    scheduler.schedulePeriodic(INTERVAL, idleTracker, runs::incrementAndGet, _ -> {});
 
-    assertSleepsAndWakes();
+    assertBacksOffAndResumes();
 
-    await().until(activity::isIdle);
-    assertThat(chores.call(() -> "done")).isEqualTo("done");
-    chores.close();
+    await().until(idleTracker::isIdle);
+    assertThat(scheduler.call(() -> "done")).isEqualTo("done");
+    scheduler.close();
   }
 
   @Test
-  void aChoreRunsFromTimeToTimeWithoutAnyNote() {
-    await().until(activity::isIdle);
-    IoScheduler chores = new IoScheduler("counting");
+  void scheduledIoTaskStillRunsOccasionallyWhileIdle() {
+    await().until(idleTracker::isIdle);
+    IoScheduler scheduler = new IoScheduler("counting");
 
-    chores.every(PAUSE, activity, runs::incrementAndGet, _ -> {});
+    scheduler.schedulePeriodic(INTERVAL, idleTracker, runs::incrementAndGet, _ -> {});
 
-    await().atMost(PATIENCE).until(() -> runs.get() > 1);
-    chores.close();
+    await().atMost(TIMEOUT).until(() -> runs.get() > 1);
+    scheduler.close();
   }
 
   @Test
-  void theFirstFailureOfAChoreIsToldAndEndsIt() {
-    IoScheduler chores = new IoScheduler("failing");
+  void firstFailureIsReportedAndCancelsScheduledIoTask() {
+    IoScheduler scheduler = new IoScheduler("failing");
 
-    chores.every(
-        PAUSE,
-        IdleTracker.CONSTANT,
+    scheduler.schedulePeriodic(
+        INTERVAL,
+        IdleTracker.ALWAYS_ACTIVE,
         () -> {
           throw new OutOfMemoryError();
         },
         _ -> runs.incrementAndGet());
 
     await().during(Duration.ofMillis(200)).until(() -> runs.get() == 1);
-    chores.close();
+    scheduler.close();
   }
 
-  /** Without a note that wakes it, a task could not run 50 times within the patience. */
-  private void assertSleepsAndWakes() {
-    await().until(activity::isIdle);
+  /** Unless activity wakes it up, the task cannot run 50 times within the timeout. */
+  private void assertBacksOffAndResumes() {
+    await().until(idleTracker::isIdle);
     await().pollInterval(Duration.ofMillis(200)).until(() -> runs.getAndSet(0) == 0);
 
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(
             () -> {
-              activity.note();
+              idleTracker.markActive();
               return runs.get() > 50;
             });
   }

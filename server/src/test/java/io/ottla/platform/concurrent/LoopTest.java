@@ -11,31 +11,31 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(30)
 class LoopTest {
   @Test
-  void goesOnWhateverATurnThrows() {
-    AtomicInteger turns = new AtomicInteger();
+  void continuesAfterIterationThrows() {
+    AtomicInteger iterations = new AtomicInteger();
     Loop loop =
-        Loop.on(
+        Loop.create(
             Thread.ofVirtual(),
             "test",
             () -> {
-              switch (turns.incrementAndGet()) {
+              switch (iterations.incrementAndGet()) {
                 case 1 -> throw new IllegalStateException("thrown by the test");
                 case 2 -> throw new LinkageError("thrown by the test");
                 case 3 -> throw new InterruptedException("thrown by the test");
                 default -> {}
               }
-              return turns.get() < 6;
+              return iterations.get() < 6;
             });
 
     loop.start();
 
-    await().until(() -> turns.get() == 6);
+    await().until(() -> iterations.get() == 6);
     await().until(() -> !loop.isAlive());
-    assertThat(turns).hasValue(6);
+    assertThat(iterations).hasValue(6);
   }
 
   @Test
-  void aTaskIsRunAgainAfterAnError() {
+  void recurringTaskRunsAgainAfterError() {
     AtomicInteger runs = new AtomicInteger();
     RecurringTask task =
         new RecurringTask(

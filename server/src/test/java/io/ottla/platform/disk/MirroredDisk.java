@@ -6,16 +6,16 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The machine's disk, and a {@link ForgetfulDisk} that is told the same: so code that reads files
- * by itself can be tried with power cuts. Nothing is really forced. Thread-safe.
+ * Mirrors changes to the real disk onto a {@link SimulatedDisk}, so that code which reads files
+ * directly can be tested against power failures. The real disk is never fsynced. Thread-safe.
  *
- * <p>An operation is done on the machine's disk first. It returns when the other one has it, too.
+ * <p>Each change is applied to the real disk first, and returns once it has been applied to both.
  */
 public final class MirroredDisk implements Disk {
   private final Disk real = new SystemDisk();
-  private final ForgetfulDisk model;
+  private final SimulatedDisk model;
 
-  public MirroredDisk(ForgetfulDisk model) {
+  public MirroredDisk(SimulatedDisk model) {
     this.model = model;
   }
 
@@ -79,7 +79,7 @@ public final class MirroredDisk implements Disk {
     return real.readAll(path);
   }
 
-  private static final class MirroredFile extends PassingFile {
+  private static final class MirroredFile extends ForwardingDiskFile {
     private final DiskFile model;
 
     MirroredFile(DiskFile real, DiskFile model) {
@@ -89,9 +89,9 @@ public final class MirroredDisk implements Disk {
 
     @Override
     public void write(ByteBuffer source, long positionBytes) throws IOException {
-      ByteBuffer again = source.duplicate();
+      ByteBuffer duplicate = source.duplicate();
       super.write(source, positionBytes);
-      model.write(again, positionBytes);
+      model.write(duplicate, positionBytes);
     }
 
     @Override

@@ -20,32 +20,32 @@ import org.junit.jupiter.api.io.TempDir;
 
 class SystemDiskTest {
   private final Disk disk = new SystemDisk();
-  @TempDir private Path temp;
+  @TempDir private Path tempDir;
 
   @Test
-  void largeTransfersArriveWhole() throws IOException {
+  void largeReadsAndWritesTransferAllBytes() throws IOException {
     byte[] bytes = new byte[3 * 1024 * 1024 + 17];
     new Random(3).nextBytes(bytes);
-    Path path = temp.resolve("large");
+    Path path = tempDir.resolve("large");
 
-    ByteBuffer read = ByteBuffer.allocate(bytes.length + 5);
-    int count;
+    ByteBuffer target = ByteBuffer.allocate(bytes.length + 5);
+    int bytesRead;
     try (DiskFile file = disk.open(path, Disk.OpenMode.CREATE)) {
       ByteBuffer source = ByteBuffer.wrap(bytes);
       file.write(source, 0);
       assertThat(source.hasRemaining()).isFalse();
-      count = file.read(read, 0);
+      bytesRead = file.read(target, 0);
     }
 
-    assertThat(count).isEqualTo(bytes.length);
-    assertThat(read.position()).isEqualTo(bytes.length);
-    assertThat(read.limit()).isEqualTo(bytes.length + 5);
+    assertThat(bytesRead).isEqualTo(bytes.length);
+    assertThat(target.position()).isEqualTo(bytes.length);
+    assertThat(target.limit()).isEqualTo(bytes.length + 5);
     assertThat(Files.readAllBytes(path)).isEqualTo(bytes);
   }
 
   @Test
-  void openSaysWhetherTheFileMustExist() throws IOException {
-    Path path = temp.resolve("f");
+  void openModeDeterminesWhetherFileMustExist() throws IOException {
+    Path path = tempDir.resolve("f");
 
     assertThatThrownBy(() -> disk.open(path, Disk.OpenMode.READ))
         .isInstanceOf(NoSuchFileException.class);
@@ -57,10 +57,10 @@ class SystemDiskTest {
   }
 
   @Test
-  void aTreeIsDeletedWithoutFollowingLinks() throws IOException {
-    Path outside = Files.createDirectory(temp.resolve("outside"));
+  void deleteTreeDoesNotFollowSymlinks() throws IOException {
+    Path outside = Files.createDirectory(tempDir.resolve("outside"));
     Files.writeString(outside.resolve("kept"), "kept");
-    Path tree = temp.resolve("tree");
+    Path tree = tempDir.resolve("tree");
     disk.createDirectories(tree.resolve("a/b"));
     disk.writeDurably(tree.resolve("a/b/c"), new byte[] {1});
     Files.createSymbolicLink(tree.resolve("link"), outside);
@@ -73,27 +73,28 @@ class SystemDiskTest {
   }
 
   @Test
-  void onlyWhatIsNotThereIsMissing() throws IOException {
-    Path loop = Files.createSymbolicLink(temp.resolve("loop"), temp.resolve("loop"));
-    Path dangling = Files.createSymbolicLink(temp.resolve("dangling"), temp.resolve("nowhere"));
-    Path file = Files.writeString(temp.resolve("file"), "");
+  void existsDistinguishesMissingPathFromIoError() throws IOException {
+    Path loop = Files.createSymbolicLink(tempDir.resolve("loop"), tempDir.resolve("loop"));
+    Path dangling =
+        Files.createSymbolicLink(tempDir.resolve("dangling"), tempDir.resolve("nowhere"));
+    Path file = Files.writeString(tempDir.resolve("file"), "");
 
     assertThat(disk.exists(file)).isTrue();
     assertThat(disk.exists(dangling)).isTrue();
-    assertThat(disk.exists(temp.resolve("missing"))).isFalse();
-    assertThat(disk.exists(temp.resolve("missing/below"))).isFalse();
+    assertThat(disk.exists(tempDir.resolve("missing"))).isFalse();
+    assertThat(disk.exists(tempDir.resolve("missing/below"))).isFalse();
     assertThat(disk.exists(file.resolve("below"))).isFalse();
     assertThatThrownBy(() -> disk.exists(loop.resolve("below"))).isInstanceOf(IOException.class);
-    assertThatThrownBy(() -> disk.exists(temp.resolve("n".repeat(300))))
+    assertThatThrownBy(() -> disk.exists(tempDir.resolve("n".repeat(300))))
         .isInstanceOf(IOException.class);
   }
 
   @Test
-  void onlyAMissingDirectoryIsListedAsEmpty() throws IOException {
-    Path loop = Files.createSymbolicLink(temp.resolve("loop"), temp.resolve("loop"));
-    Path file = Files.writeString(temp.resolve("file"), "");
+  void listDistinguishesMissingDirectoryFromIoError() throws IOException {
+    Path loop = Files.createSymbolicLink(tempDir.resolve("loop"), tempDir.resolve("loop"));
+    Path file = Files.writeString(tempDir.resolve("file"), "");
 
-    assertThat(disk.list(temp.resolve("missing"))).isEmpty();
+    assertThat(disk.list(tempDir.resolve("missing"))).isEmpty();
     assertThatThrownBy(() -> disk.list(loop)).isInstanceOf(IOException.class);
     assertThatThrownBy(() -> disk.list(file)).isInstanceOf(IOException.class);
     assertThatThrownBy(() -> disk.deleteTree(loop.resolve("below")))
@@ -101,14 +102,14 @@ class SystemDiskTest {
   }
 
   @Test
-  void whatIsMadeIsItsOwnersOnly() throws IOException {
-    Path directory = temp.resolve("a/b");
+  void createsFilesAndDirectoriesWithOwnerOnlyPermissions() throws IOException {
+    Path directory = tempDir.resolve("a/b");
 
     disk.createDirectories(directory);
     disk.open(directory.resolve("opened"), Disk.OpenMode.CREATE).close();
     disk.writeDurably(directory.resolve("written"), new byte[] {1});
 
-    assertThat(permissions(temp.resolve("a"))).isEqualTo("rwx------");
+    assertThat(permissions(tempDir.resolve("a"))).isEqualTo("rwx------");
     assertThat(permissions(directory)).isEqualTo("rwx------");
     assertThat(permissions(directory.resolve("opened"))).isEqualTo("rw-------");
     assertThat(permissions(directory.resolve("written"))).isEqualTo("rw-------");
@@ -119,26 +120,26 @@ class SystemDiskTest {
   }
 
   @Test
-  void aDurableWriteReplaces() throws IOException {
-    Path path = temp.resolve("f");
+  void durableWriteReplacesExistingFile() throws IOException {
+    Path path = tempDir.resolve("f");
 
     disk.writeDurably(path, new byte[] {1, 2, 3});
     disk.writeDurably(path, new byte[] {4});
 
     assertThat(disk.readAll(path)).containsExactly(4);
-    assertThat(disk.list(temp)).containsExactly(path);
+    assertThat(disk.list(tempDir)).containsExactly(path);
     assertThat(disk.sizeBytes(path)).isEqualTo(1);
   }
 
   @Test
   @EnabledOnOs(OS.LINUX)
-  void reservedBlocksAreNoPartOfTheCapacity(@TempDir Path place) throws IOException {
-    Process df = new ProcessBuilder("df", "-Pk", place.toString()).start();
-    String[] row =
+  void capacityExcludesReservedBlocks(@TempDir Path directory) throws IOException {
+    Process df = new ProcessBuilder("df", "-Pk", directory.toString()).start();
+    String[] columns =
         df.inputReader(StandardCharsets.UTF_8).lines().toList().getLast().split(" +", -1);
-    long usedAndAvailableBytes = (Long.parseLong(row[2]) + Long.parseLong(row[3])) * 1024;
+    long usedAndAvailableBytes = (Long.parseLong(columns[2]) + Long.parseLong(columns[3])) * 1024;
 
-    assertThat(new SystemDisk().space(place).capacityBytes())
+    assertThat(new SystemDisk().space(directory).capacityBytes())
         .isCloseTo(usedAndAvailableBytes, withinPercentage(3));
   }
 }

@@ -9,16 +9,16 @@ class MemoryBudgetTest {
   private static final long MIB = 1 << 20;
 
   @Test
-  void allSharesTogetherAreSafeWhateverTheHeap() {
+  void totalBudgetLeavesHeadroomForEveryHeapSize() {
     for (long heapBytes = 64 * MIB; heapBytes <= 64L * 1024 * MIB; heapBytes += heapBytes / 7) {
-      assertThat(MemoryBudget.ofHeap(heapBytes).heldBytes())
+      assertThat(MemoryBudget.ofHeap(heapBytes).totalBytes())
           .as("heap of %d bytes", heapBytes)
           .isBetween(heapBytes / 2, heapBytes * 85 / 100);
     }
   }
 
   @Test
-  void theUsualHeapHasRoomForWhatIsDocumented() {
+  void defaultHeapSupportsDocumentedLimits() {
     MemoryBudget budget = MemoryBudget.ofHeap(512 * MIB);
 
     assertThat(budget.brokers()).isEqualTo(9);
@@ -27,7 +27,7 @@ class MemoryBudgetTest {
   }
 
   @Test
-  void aHeapThatCannotHoldOneClusterIsRefused() {
+  void rejectsHeapTooSmallForOneCluster() {
     assertThatThrownBy(() -> MemoryBudget.ofHeap(16 * MIB))
         .isInstanceOf(IllegalArgumentException.class);
   }

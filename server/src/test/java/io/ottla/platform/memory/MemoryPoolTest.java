@@ -9,68 +9,68 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(20)
 class MemoryPoolTest {
-  private static final Duration LONG = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   @Test
-  void nobodyTakesMoreThanIsLeft() {
-    MemoryPool share = new MemoryPool(10);
-    MemoryReservation one = new MemoryReservation(share);
-    MemoryReservation other = new MemoryReservation(share);
+  void reservationCannotExceedAvailableMemory() {
+    MemoryPool pool = new MemoryPool(10);
+    MemoryReservation first = new MemoryReservation(pool);
+    MemoryReservation second = new MemoryReservation(pool);
 
-    assertThat(one.tryTake(7)).isTrue();
-    assertThat(other.tryTake(4)).isFalse();
-    assertThat(other.take(11, LONG)).as("more than there ever is").isFalse();
-    one.close();
+    assertThat(first.tryReserve(7)).isTrue();
+    assertThat(second.tryReserve(4)).isFalse();
+    assertThat(second.reserve(11, TIMEOUT)).as("more than the pool's capacity").isFalse();
+    first.close();
 
-    assertThat(other.tryTake(10)).isTrue();
-    assertThat(share.takenBytes()).isEqualTo(10);
+    assertThat(second.tryReserve(10)).isTrue();
+    assertThat(pool.reservedBytes()).isEqualTo(10);
   }
 
   @Test
-  void whoWaitsHasOthersGiveBack() {
-    AtomicInteger calls = new AtomicInteger();
+  void blockedReservationTriggersReclaim() {
+    AtomicInteger reclaimCalls = new AtomicInteger();
     MemoryReservation[] idle = new MemoryReservation[1];
-    MemoryPool share =
+    MemoryPool pool =
         new MemoryPool(
             10,
             () -> {
-              calls.incrementAndGet();
+              reclaimCalls.incrementAndGet();
               idle[0].close();
             });
-    idle[0] = new MemoryReservation(share);
-    assertThat(idle[0].take(8, LONG)).isTrue();
-    assertThat(calls).hasValue(0);
+    idle[0] = new MemoryReservation(pool);
+    assertThat(idle[0].reserve(8, TIMEOUT)).isTrue();
+    assertThat(reclaimCalls).hasValue(0);
 
-    assertThat(new MemoryReservation(share).take(5, LONG)).isTrue();
+    assertThat(new MemoryReservation(pool).reserve(5, TIMEOUT)).isTrue();
 
-    assertThat(calls).hasValue(1);
-    assertThat(share.takenBytes()).isEqualTo(5);
+    assertThat(reclaimCalls).hasValue(1);
+    assertThat(pool.reservedBytes()).isEqualTo(5);
   }
 
   @Test
-  void whatIsHeldAlreadyIsNotTakenAgain() {
-    MemoryPool share = new MemoryPool(10);
-    MemoryReservation claim = new MemoryReservation(share);
+  void growingToMinimumSizeReservesOnlyTheDifference() {
+    MemoryPool pool = new MemoryPool(10);
+    MemoryReservation reservation = new MemoryReservation(pool);
 
-    assertThat(claim.holdAtLeast(6, Duration.ZERO)).isTrue();
-    assertThat(claim.holdAtLeast(4, Duration.ZERO)).isTrue();
-    assertThat(claim.holdAtLeast(9, Duration.ZERO)).isTrue();
+    assertThat(reservation.ensureReserved(6, Duration.ZERO)).isTrue();
+    assertThat(reservation.ensureReserved(4, Duration.ZERO)).isTrue();
+    assertThat(reservation.ensureReserved(9, Duration.ZERO)).isTrue();
 
-    assertThat(share.takenBytes()).isEqualTo(9);
-    claim.giveAll();
-    assertThat(share.takenBytes()).isZero();
+    assertThat(pool.reservedBytes()).isEqualTo(9);
+    reservation.releaseAll();
+    assertThat(pool.reservedBytes()).isZero();
   }
 
   @Test
-  void whoStillWorksForARequestThatHasEndedTakesNothing() {
-    MemoryPool share = new MemoryPool(10);
-    MemoryReservation claim = new MemoryReservation(share);
-    claim.close();
+  void closedReservationDoesNotAffectPool() {
+    MemoryPool pool = new MemoryPool(10);
+    MemoryReservation reservation = new MemoryReservation(pool);
+    reservation.close();
 
-    assertThat(claim.tryTake(5)).isTrue();
-    assertThat(claim.take(5, LONG)).isTrue();
-    claim.give(5);
+    assertThat(reservation.tryReserve(5)).isTrue();
+    assertThat(reservation.reserve(5, TIMEOUT)).isTrue();
+    reservation.release(5);
 
-    assertThat(share.takenBytes()).isZero();
+    assertThat(pool.reservedBytes()).isZero();
   }
 }

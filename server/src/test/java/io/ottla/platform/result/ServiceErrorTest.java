@@ -6,10 +6,10 @@ import org.junit.jupiter.api.Test;
 
 class ServiceErrorTest {
   @Test
-  void aFactReplacesAnEarlierOneOfItsType() {
-    ServiceError refusal = ServiceError.invalid("topic", "x").atIndex(1).inField("topics");
+  void detailReplacesEarlierDetailOfSameType() {
+    ServiceError error = ServiceError.invalid("topic", "x").atIndex(1).inField("topics");
 
-    assertThat(refusal.facts())
+    assertThat(error.attributes())
         .containsExactly(new ErrorDetail.Index(1), new ErrorDetail.Field("topics"));
   }
 }

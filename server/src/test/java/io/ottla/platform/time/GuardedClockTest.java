@@ -24,12 +24,15 @@ class GuardedClockTest {
   private static final long HOUR = Duration.ofHours(1).toMillis();
   private static final long DAY = Duration.ofDays(1).toMillis();
   private static final long YEAR = Duration.ofDays(365).toMillis();
-  private static final long BEGIN = Instant.parse("2026-01-01T00:00:00Z").toEpochMilli();
+  private static final long START_MS = Instant.parse("2026-01-01T00:00:00Z").toEpochMilli();
 
-  /** The true time, and a wall clock that is off by so much. */
-  private static final class World implements TimeSource {
-    private long trueMs = BEGIN;
-    private long errorMs;
+  /**
+   * A manually advanced true time, with a wall clock that can be skewed and a monotonic clock that
+   * can drift.
+   */
+  private static final class FakeTimeSource implements TimeSource {
+    private long trueMs = START_MS;
+    private long skewMs;
     private double drift;
 
     @Override
@@ -39,189 +42,195 @@ class GuardedClockTest {
 
     @Override
     public long millis() {
-      return trueMs + errorMs;
+      return trueMs + skewMs;
     }
 
     @Override
     public long nanoTime() {
-      long countedMs = (long) ((trueMs - BEGIN) * (1 + drift));
-      return countedMs * 1_000_000 + Long.MAX_VALUE - YEAR;
+      long monotonicMs = (long) ((trueMs - START_MS) * (1 + drift));
+      return monotonicMs * 1_000_000 + Long.MAX_VALUE - YEAR;
     }
 
-    void pass(long ms) {
+    void advance(long ms) {
       trueMs += ms;
     }
   }
 
-  private final World world = new World();
+  private final FakeTimeSource time = new FakeTimeSource();
 
-  private GuardedClock fresh() {
-    return GuardedClock.start(world, Optional.empty());
+  private GuardedClock newClock() {
+    return GuardedClock.start(time, Optional.empty());
   }
 
-  private GuardedClock after(GuardedClock before) {
-    return GuardedClock.start(world, Optional.of(before.history()));
-  }
-
-  @Test
-  void aJumpForwardAgesNothingAndItsReturnLeavesNothingChanged() {
-    GuardedClock clock = fresh();
-    long at = clock.millis();
-    world.pass(HOUR);
-
-    world.errorMs = YEAR;
-    assertThat(clock.ageMs(at)).isEqualTo(HOUR);
-    long meanwhile = clock.millis();
-    world.pass(DAY);
-    world.errorMs = 0;
-
-    assertThat(clock.ageMs(at)).isEqualTo(DAY + HOUR);
-    assertThat(clock.ageMs(meanwhile)).isEqualTo(DAY);
-    assertThat(clock.wallAhead()).isZero();
+  private GuardedClock restartFrom(GuardedClock previous) {
+    return GuardedClock.start(time, Optional.of(previous.history()));
   }
 
   @Test
-  void whatWasAppendedInAWrongYearGetsAsOldAsAnythingElse() {
-    world.errorMs = -BEGIN; // 1970
-    GuardedClock clock = fresh();
-    long at = clock.millis();
-    world.pass(MINUTE);
-    world.errorMs = 0;
-    world.pass(7 * DAY - 2 * MINUTE);
+  void wallClockJumpAndCorrectionDoNotAffectAge() {
+    GuardedClock clock = newClock();
+    long timestampMs = clock.millis();
+    time.advance(HOUR);
 
-    assertThat(clock.ageMs(at)).isEqualTo(7 * DAY - MINUTE);
-    long lateMs = clock.millis();
-    world.pass(HOUR);
-    GuardedClock next = after(clock);
-    assertThat(next.ageMs(at)).isEqualTo(7 * DAY - MINUTE + HOUR);
-    assertThat(next.ageMs(lateMs)).isEqualTo(HOUR);
+    time.skewMs = YEAR;
+    assertThat(clock.ageMs(timestampMs)).isEqualTo(HOUR);
+    long duringJumpMs = clock.millis();
+    time.advance(DAY);
+    time.skewMs = 0;
+
+    assertThat(clock.ageMs(timestampMs)).isEqualTo(DAY + HOUR);
+    assertThat(clock.ageMs(duringJumpMs)).isEqualTo(DAY);
+    assertThat(clock.wallClockSkew()).isZero();
   }
 
   @Test
-  void threeWeeksOffCountAfterAHundredthOfThem() {
-    GuardedClock before = fresh();
-    long at = before.millis();
-    world.pass(HOUR);
-    ClockHistory history = before.history();
-    world.pass(21 * DAY);
-    GuardedClock clock = GuardedClock.start(world, Optional.of(history));
-    long fresh = clock.millis();
+  void dataAppendedUnderWrongWallClockAgesNormally() {
+    time.skewMs = -START_MS; // 1970
+    GuardedClock clock = newClock();
+    long timestampMs = clock.millis();
+    time.advance(MINUTE);
+    time.skewMs = 0;
+    time.advance(7 * DAY - 2 * MINUTE);
 
-    assertThat(clock.ageMs(at)).isEqualTo(HOUR);
-    assertThat(clock.notBelieved()).isEqualTo(Duration.ofDays(21));
-    world.pass(21 * DAY / 100 - MINUTE);
-    assertThat(clock.ageMs(at)).isLessThan(DAY);
-    world.pass(MINUTE);
-
-    assertThat(clock.ageMs(at)).isEqualTo(HOUR + 21 * DAY + 21 * DAY / 100);
-    assertThat(clock.ageMs(fresh)).as("in this process").isEqualTo(21 * DAY / 100);
-    assertThat(clock.notBelieved()).isZero();
-    world.errorMs = -YEAR;
-    assertThat(clock.ageMs(at)).as("believed for good").isGreaterThan(21 * DAY);
+    assertThat(clock.ageMs(timestampMs)).isEqualTo(7 * DAY - MINUTE);
+    long laterMs = clock.millis();
+    time.advance(HOUR);
+    GuardedClock restarted = restartFrom(clock);
+    assertThat(restarted.ageMs(timestampMs)).isEqualTo(7 * DAY - MINUTE + HOUR);
+    assertThat(restarted.ageMs(laterMs)).isEqualTo(HOUR);
   }
 
   @Test
-  void aStartAtAWrongTimeIsRefutedWhenTheClockIsSetRight() {
-    GuardedClock before = fresh();
-    long at = before.millis();
-    ClockHistory history = before.history();
-    world.pass(HOUR);
-    world.errorMs = YEAR;
-    GuardedClock clock = GuardedClock.start(world, Optional.of(history));
-    world.pass(9 * MINUTE);
-    world.errorMs = 0;
+  void downtimeIsTrustedAfterOnePercentOfItsLength() {
+    GuardedClock previous = newClock();
+    long timestampMs = previous.millis();
+    time.advance(HOUR);
+    ClockHistory history = previous.history();
+    time.advance(21 * DAY);
+    GuardedClock clock = GuardedClock.start(time, Optional.of(history));
+    long afterRestartMs = clock.millis();
 
-    assertThat(clock.ageMs(at)).isEqualTo(9 * MINUTE);
-    world.errorMs = YEAR;
-    world.pass(30 * DAY);
-    assertThat(clock.ageMs(at)).as("it does not come back").isEqualTo(30 * DAY + 9 * MINUTE);
-    world.errorMs = 0;
-    assertThat(after(clock).ageMs(at)).isEqualTo(30 * DAY + 9 * MINUTE);
+    assertThat(clock.ageMs(timestampMs)).isEqualTo(HOUR);
+    assertThat(clock.untrustedTime()).isEqualTo(Duration.ofDays(21));
+    time.advance(21 * DAY / 100 - MINUTE);
+    assertThat(clock.ageMs(timestampMs)).isLessThan(DAY);
+    time.advance(MINUTE);
+
+    assertThat(clock.ageMs(timestampMs)).isEqualTo(HOUR + 21 * DAY + 21 * DAY / 100);
+    assertThat(clock.ageMs(afterRestartMs))
+        .as("timestamp taken after the restart")
+        .isEqualTo(21 * DAY / 100);
+    assertThat(clock.untrustedTime()).isZero();
+    time.skewMs = -YEAR;
+    assertThat(clock.ageMs(timestampMs)).as("gap stays trusted").isGreaterThan(21 * DAY);
   }
 
   @Test
-  void withoutAHistoryAnAgeIsBelievedAfterAHundredthOfIt() {
-    long longAgo = BEGIN - 8 * DAY;
-    long recently = BEGIN - HOUR;
-    GuardedClock clock = fresh();
+  void correctingWallClockInvalidatesGapFromSkewedStart() {
+    GuardedClock previous = newClock();
+    long timestampMs = previous.millis();
+    ClockHistory history = previous.history();
+    time.advance(HOUR);
+    time.skewMs = YEAR;
+    GuardedClock clock = GuardedClock.start(time, Optional.of(history));
+    time.advance(9 * MINUTE);
+    time.skewMs = 0;
+
+    assertThat(clock.ageMs(timestampMs)).isEqualTo(9 * MINUTE);
+    time.skewMs = YEAR;
+    time.advance(30 * DAY);
+    assertThat(clock.ageMs(timestampMs))
+        .as("gap stays invalidated")
+        .isEqualTo(30 * DAY + 9 * MINUTE);
+    time.skewMs = 0;
+    assertThat(restartFrom(clock).ageMs(timestampMs)).isEqualTo(30 * DAY + 9 * MINUTE);
+  }
+
+  @Test
+  void withoutHistoryAgeIsTrustedAfterOnePercentOfIt() {
+    long longAgo = START_MS - 8 * DAY;
+    long recently = START_MS - HOUR;
+    GuardedClock clock = newClock();
 
     assertThat(clock.ageMs(longAgo)).isZero();
     assertThat(clock.ageMs(Long.MIN_VALUE)).isZero();
     assertThat(clock.ageMs(Long.MAX_VALUE)).isNegative();
-    world.pass(10 * MINUTE);
+    time.advance(10 * MINUTE);
     assertThat(clock.ageMs(recently)).isEqualTo(HOUR + 10 * MINUTE);
     assertThat(clock.ageMs(longAgo)).isEqualTo(10 * MINUTE);
-    world.pass(8 * DAY / 100);
+    time.advance(8 * DAY / 100);
     assertThat(clock.ageMs(longAgo)).isEqualTo(8 * DAY + 8 * DAY / 100 + 10 * MINUTE);
   }
 
-  private record Event(long trueMs, long atMs) {}
+  private record Event(long trueMs, long timestampMs) {}
 
   /**
-   * Lives of a server under a wall clock that jumps at will while it runs, and is wrong at some
-   * starts, but then set right within nine minutes of running.
+   * Simulates a series of server restarts under a wall clock that jumps randomly while the server
+   * runs. At some restarts the clock is wrong, and is corrected within nine minutes of uptime.
    */
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2, 3})
-  void nothingGoesBeforeItsTimeUnderARandomWallClock(int kind) {
+  void nothingExpiresEarlyUnderRandomWallClock(int retentionIndex) {
     for (int run = 0; run < 100; run++) {
       long seed = Long.getLong("ottla.seed", System.nanoTime()) + run;
-      new Walk(seed, false).run(kind);
+      new Simulation(seed, false).run(retentionIndex);
     }
   }
 
   @Test
-  void everythingGoesInTimeUnderAnHonestWallClock() {
+  void everythingExpiresOnTimeUnderAccurateWallClock() {
     for (int run = 0; run < 200; run++) {
-      new Walk(System.nanoTime() + run, true).run(1);
+      new Simulation(System.nanoTime() + run, true).run(1);
     }
   }
 
-  private static final class Walk {
+  private static final class Simulation {
     private final long seed;
     private final Random random;
-    private final boolean honest;
-    private final World world = new World();
-    private final List<Event> kept = new ArrayList<>();
+    private final boolean accurateClock;
+    private final FakeTimeSource time = new FakeTimeSource();
+    private final List<Event> retained = new ArrayList<>();
     private GuardedClock clock;
     private long retentionMs;
     private long lastMs = Long.MIN_VALUE;
-    private int starts = 1;
-    private int gone;
+    private int startCount = 1;
+    private int deletedCount;
 
-    Walk(long seed, boolean honest) {
+    Simulation(long seed, boolean accurateClock) {
       this.seed = seed;
       this.random = new Random(seed);
-      this.honest = honest;
+      this.accurateClock = accurateClock;
     }
 
-    void run(int kind) {
-      retentionMs = new long[] {HOUR, DAY, 7 * DAY, 30 * DAY}[kind];
-      world.drift = (random.nextDouble() - 0.5) * 4e-4;
-      clock = GuardedClock.start(world, Optional.empty());
-      for (int life = 0; life < 12; life++) {
-        live();
+    void run(int retentionIndex) {
+      retentionMs = new long[] {HOUR, DAY, 7 * DAY, 30 * DAY}[retentionIndex];
+      time.drift = (random.nextDouble() - 0.5) * 4e-4;
+      clock = GuardedClock.start(time, Optional.empty());
+      for (int incarnation = 0; incarnation < 12; incarnation++) {
+        runProcess();
         restart();
       }
-      assertThat(honest && gone == 0 && retentionMs <= DAY).as("seed=%d", seed).isFalse();
+      assertThat(accurateClock && deletedCount == 0 && retentionMs <= DAY)
+          .as("seed=%d", seed)
+          .isFalse();
     }
 
-    private void live() {
-      long sinceMs = world.trueMs;
-      long longestGapMs = clock.notBelieved().toMillis();
+    private void runProcess() {
+      long startMs = time.trueMs;
+      long maxGapMs = clock.untrustedTime().toMillis();
       int steps = 5 + random.nextInt(60);
       for (int step = 0; step < steps; step++) {
-        world.pass(1 + random.nextLong(retentionMs / 10));
-        if (!honest && random.nextInt(3) == 0) {
+        time.advance(1 + random.nextLong(retentionMs / 10));
+        if (!accurateClock && random.nextInt(3) == 0) {
           long sign = random.nextBoolean() ? 1 : -1;
-          world.errorMs =
+          time.skewMs =
               random.nextInt(3) == 0
                   ? 0
                   : sign * (long) Math.pow((double) YEAR, random.nextDouble());
         }
         append();
-        long ranMs = world.trueMs - sinceMs;
-        delete(ranMs > Math.max(11 * MINUTE, longestGapMs / 90));
+        long uptimeMs = time.trueMs - startMs;
+        deleteExpired(uptimeMs > Math.max(11 * MINUTE, maxGapMs / 90));
       }
     }
 
@@ -229,55 +238,55 @@ class GuardedClockTest {
       long now = clock.millis();
       assertThat(now).as("seed=%d", seed).isGreaterThanOrEqualTo(lastMs);
       lastMs = now;
-      kept.add(new Event(world.trueMs, now));
+      retained.add(new Event(time.trueMs, now));
     }
 
-    private void delete(boolean allIsBelieved) {
-      long toleranceMs = retentionMs / 1000 + starts * (MINUTE + 1);
-      for (Event event : List.copyOf(kept)) {
-        long trueAgeMs = world.trueMs - event.trueMs();
-        if (clock.ageMs(event.atMs()) > retentionMs) {
+    private void deleteExpired(boolean allGapsTrusted) {
+      long toleranceMs = retentionMs / 1000 + startCount * (MINUTE + 1);
+      for (Event event : List.copyOf(retained)) {
+        long trueAgeMs = time.trueMs - event.trueMs();
+        if (clock.ageMs(event.timestampMs()) > retentionMs) {
           assertThat(trueAgeMs)
-              .as("too early: seed=%d", seed)
+              .as("expired too early: seed=%d", seed)
               .isGreaterThan(retentionMs - toleranceMs);
-          kept.remove(event);
-          gone++;
-        } else if (honest && allIsBelieved) {
+          retained.remove(event);
+          deletedCount++;
+        } else if (accurateClock && allGapsTrusted) {
           assertThat(trueAgeMs)
-              .as("too late: seed=%d", seed)
+              .as("expired too late: seed=%d", seed)
               .isLessThanOrEqualTo(retentionMs + toleranceMs + trueAgeMs / 1000);
         }
       }
     }
 
     private void restart() {
-      starts++;
-      if (!honest) {
-        world.errorMs = random.nextBoolean() ? 0 : random.nextLong(YEAR);
+      startCount++;
+      if (!accurateClock) {
+        time.skewMs = random.nextBoolean() ? 0 : random.nextLong(YEAR);
       }
       ClockHistory history = clock.history();
-      boolean wasAhead = world.errorMs > 0;
-      world.pass(random.nextLong(random.nextInt(4) == 0 ? 30 * DAY : HOUR));
-      boolean wrong = !honest && random.nextInt(3) == 0;
-      world.errorMs = wrong ? random.nextLong(-YEAR, YEAR) : 0;
-      clock = GuardedClock.start(world, Optional.of(history));
-      if (wrong || wasAhead) {
-        world.pass(random.nextLong(9 * MINUTE));
+      boolean wasAhead = time.skewMs > 0;
+      time.advance(random.nextLong(random.nextInt(4) == 0 ? 30 * DAY : HOUR));
+      boolean startsSkewed = !accurateClock && random.nextInt(3) == 0;
+      time.skewMs = startsSkewed ? random.nextLong(-YEAR, YEAR) : 0;
+      clock = GuardedClock.start(time, Optional.of(history));
+      if (startsSkewed || wasAhead) {
+        time.advance(random.nextLong(9 * MINUTE));
         append();
-        delete(false);
-        world.errorMs = Math.min(0, world.errorMs);
+        deleteExpired(false);
+        time.skewMs = Math.min(0, time.skewMs);
       }
     }
   }
 
   @Test
-  void itsFileGivesBackWhatWasKept(@TempDir Path directory) throws IOException {
+  void clockFileRoundTripsHistoryAndDetectsCorruption(@TempDir Path directory) throws IOException {
     ClockFile file = new ClockFile(new SystemDisk(), directory.resolve("clock"));
     assertThat(file.read()).isEmpty();
     ClockHistory history =
         new ClockHistory(
-            BEGIN,
-            BEGIN + 5,
+            START_MS,
+            START_MS + 5,
             List.of(new Gap(Long.MIN_VALUE, 7, 8, false), new Gap(9, 10, 11, true)));
 
     file.write(history);
@@ -285,12 +294,12 @@ class GuardedClockTest {
     assertThat(file.read()).contains(history);
     byte[] bytes = Files.readAllBytes(file.path());
     for (int i = 0; i < bytes.length; i++) {
-      byte[] flipped = bytes.clone();
-      flipped[i] ^= 4;
-      Files.write(file.path(), flipped);
+      byte[] corrupt = bytes.clone();
+      corrupt[i] ^= 4;
+      Files.write(file.path(), corrupt);
       assertThat(file.read()).as("byte %d", i).isEmpty();
       Files.write(file.path(), Arrays.copyOf(bytes, i));
-      assertThat(file.read()).as("cut to %d", i).isEmpty();
+      assertThat(file.read()).as("truncated to %d", i).isEmpty();
     }
   }
 }

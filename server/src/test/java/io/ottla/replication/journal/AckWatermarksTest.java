@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.disk.Disk;
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.platform.disk.SystemDisk;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -145,7 +145,7 @@ class AckWatermarksTest {
   void aNoteThatWasWrittenUnforcedIsForcedWhenNothingChangesAnyMore() throws Exception {
     try (AckWatermarks notes = AckWatermarks.open(disk, directory, 1)) {
       notes.every(
-          Duration.ofMillis(5), IdleTracker.CONSTANT, _ -> Map.of(GROUP, note(3, 7)), e -> {});
+          Duration.ofMillis(5), IdleTracker.ALWAYS_ACTIVE, _ -> Map.of(GROUP, note(3, 7)), e -> {});
 
       Awaitility.await().until(() -> forcedIndex() == 7);
     }
@@ -153,7 +153,7 @@ class AckWatermarksTest {
 
   @Test
   void theNameOfAFileThatAnUnforcedNoteMadeIsForcedWithTheNextNote() throws Exception {
-    ForgetfulDisk forgetful = diskWithDirectory();
+    SimulatedDisk forgetful = diskWithDirectory();
     AckWatermarkFile file = AckWatermarkFile.open(forgetful, directory).file();
     file.writeUnforced(Map.of(GROUP, note(3, 1)));
     file.write(Map.of(GROUP, note(3, 2)));
@@ -163,7 +163,7 @@ class AckWatermarksTest {
 
   @Test
   void aNoteThatAKilledProcessLeftIsForcedBeforeItCounts() throws Exception {
-    ForgetfulDisk forgetful = diskWithDirectory();
+    SimulatedDisk forgetful = diskWithDirectory();
     AckWatermarkFile file = AckWatermarkFile.open(forgetful, directory).file();
     file.write(Map.of(GROUP, note(3, 1)));
     file.writeUnforced(Map.of(GROUP, note(3, 2)));
@@ -176,8 +176,8 @@ class AckWatermarksTest {
     assertSurvivesPowerCuts(forgetful, note(3, 2));
   }
 
-  private ForgetfulDisk diskWithDirectory() throws IOException {
-    ForgetfulDisk forgetful = new ForgetfulDisk();
+  private SimulatedDisk diskWithDirectory() throws IOException {
+    SimulatedDisk forgetful = new SimulatedDisk();
     forgetful.createDirectories(directory);
     for (Path path = directory; path != null; path = path.getParent()) {
       forgetful.forceDirectory(path);
@@ -185,11 +185,11 @@ class AckWatermarksTest {
     return forgetful;
   }
 
-  private void assertSurvivesPowerCuts(ForgetfulDisk disk, AckWatermark expected)
+  private void assertSurvivesPowerCuts(SimulatedDisk disk, AckWatermark expected)
       throws IOException {
     for (int seed = 0; seed < 50; seed++) {
-      ForgetfulDisk after = disk.fork();
-      after.powerCut(new Random(seed));
+      SimulatedDisk after = disk.fork();
+      after.powerCycle(new Random(seed));
       assertThat(AckWatermarks.look(after, directory, GROUP))
           .as("seed %d", seed)
           .contains(expected);

@@ -1,6 +1,6 @@
 package io.ottla.replication.journal;
 
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.CheckpointStore;
 import io.ottla.replication.api.ReplicatedState.PinnedFile;
@@ -21,7 +21,7 @@ class JournalFormatsTest {
   private static final Path BROKER = Path.of("/broker");
   private static final UUID GROUP = new UUID(1, 2);
 
-  private final ForgetfulDisk disk = new ForgetfulDisk();
+  private final SimulatedDisk disk = new SimulatedDisk();
   private final Golden golden = Golden.named("journal");
 
   @Test

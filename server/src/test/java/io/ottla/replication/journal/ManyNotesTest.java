@@ -3,7 +3,7 @@ package io.ottla.replication.journal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.disk.Disk;
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.platform.disk.SystemDisk;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -105,7 +105,7 @@ class ManyNotesTest {
 
   @Test
   void aNoteThatMadeTheSlotsLargerSurvivesPowerCuts() throws Exception {
-    ForgetfulDisk disk = new ForgetfulDisk();
+    SimulatedDisk disk = new SimulatedDisk();
     disk.createDirectories(directory);
     for (Path path = directory; path != null; path = path.getParent()) {
       disk.forceDirectory(path);
@@ -113,15 +113,15 @@ class ManyNotesTest {
     AckWatermarkFile file = AckWatermarkFile.open(disk, directory).file();
     file.write(notes(1, 1));
     file.write(notes(GROUPS, 2));
-    ForgetfulDisk grown = disk.fork();
+    SimulatedDisk grown = disk.fork();
     file.writeUnforced(notes(GROUPS, 3));
 
     for (int cut = 0; cut < 20; cut++) {
-      ForgetfulDisk after = grown.fork();
-      after.powerCut(new Random(seed + cut));
+      SimulatedDisk after = grown.fork();
+      after.powerCycle(new Random(seed + cut));
       assertThat(found(after, directory)).as("seed %d", seed + cut).isEqualTo(notes(GROUPS, 2));
-      ForgetfulDisk later = disk.fork();
-      later.powerCut(new Random(seed + cut));
+      SimulatedDisk later = disk.fork();
+      later.powerCycle(new Random(seed + cut));
       assertThat(found(later, directory))
           .as("seed %d", seed + cut)
           .isIn(notes(GROUPS, 2), notes(GROUPS, 3));

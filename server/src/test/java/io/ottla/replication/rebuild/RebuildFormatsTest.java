@@ -1,6 +1,6 @@
 package io.ottla.replication.rebuild;
 
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaFiles;
 import io.ottla.testkit.Golden;
@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class RebuildFormatsTest {
   @Test
   void theFilesOfACompleteCopyKeepTheirBytes() throws IOException {
-    ForgetfulDisk disk = new ForgetfulDisk();
+    SimulatedDisk disk = new SimulatedDisk();
     Path broker = Path.of("/broker");
     ReplicaFiles files = new ReplicaFiles(broker, new GroupSpec(1, new UUID(1, 2), List.of(1), 1));
     disk.createDirectories(files.rebuild());

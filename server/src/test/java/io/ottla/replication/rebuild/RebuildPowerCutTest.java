@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.Disk.OpenMode;
 import io.ottla.platform.disk.DiskFile;
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.CheckpointStore;
 import io.ottla.replication.api.FileCheck;
@@ -45,8 +45,8 @@ class RebuildPowerCutTest {
         SPEC.id(), term, index, List.of(new PinnedFile(STATE, sizeBytes)), ByteBuffer.allocate(16));
   }
 
-  private static ForgetfulDisk lagging() throws IOException {
-    ForgetfulDisk disk = new ForgetfulDisk();
+  private static SimulatedDisk lagging() throws IOException {
+    SimulatedDisk disk = new SimulatedDisk();
     write(disk, LEADER.resolve(STATE), 100);
     write(disk, BROKER.resolve(STATE), 50);
     write(disk, BROKER.resolve("registers/dropped/entries"), 50);
@@ -109,7 +109,7 @@ class RebuildPowerCutTest {
   /** Its plain name becomes free when another group drops the partition that has it. */
   @Test
   void aCopyIsGivenUpIfADirectoryWouldGetAnotherPlaceMeanwhile() throws IOException {
-    ForgetfulDisk disk = new ForgetfulDisk();
+    SimulatedDisk disk = new SimulatedDisk();
     List<PinnedFile> files = new ArrayList<>();
     for (String name : List.of("metadata", "entries")) {
       Path file = Path.of("registers/group-1").resolve(name);
@@ -170,17 +170,17 @@ class RebuildPowerCutTest {
 
   @Test
   void noPowerCutLeavesNeitherJournalNorCheckpointNorCopy() throws IOException {
-    ForgetfulDisk whole = lagging();
-    long before = whole.operations();
+    SimulatedDisk whole = lagging();
+    long before = whole.operationCount();
     rebuild(whole);
-    int steps = (int) (whole.operations() - before);
+    int steps = (int) (whole.operationCount() - before);
     assertSomethingIsThere(whole, "no cut");
 
     int cuts = 0;
     for (int seed = 0; seed < 60; seed++) {
       for (int cut = 0; cut < steps; cut++) {
         String as = "seed " + seed + " cut " + cut;
-        ForgetfulDisk disk = lagging();
+        SimulatedDisk disk = lagging();
         Random random = new Random(seed * 1_000L + cut);
         cutDuring(disk, cut, random, () -> rebuild(disk));
         // The start finishes it, and may lose power as well.
@@ -201,20 +201,20 @@ class RebuildPowerCutTest {
     void run() throws IOException;
   }
 
-  private static void cutDuring(ForgetfulDisk disk, int after, Random random, Work work)
+  private static void cutDuring(SimulatedDisk disk, int after, Random random, Work work)
       throws IOException {
-    disk.cutPowerAfter(after);
+    disk.failPowerAfter(after);
     try {
       work.run();
-    } catch (ForgetfulDisk.PowerCutException e) {
+    } catch (SimulatedDisk.PowerFailureException e) {
       // as wanted
     }
-    disk.powerCut(random);
+    disk.powerCycle(random);
   }
 
   @Test
   void aCopyGoesWhereItsStateSaysAlsoAfterACrash() throws IOException {
-    ForgetfulDisk disk = lagging();
+    SimulatedDisk disk = lagging();
     AtomicReference<Path> place = new AtomicReference<>(Path.of("registers/elsewhere"));
     FileCheck check =
         new FileCheck() {
@@ -230,7 +230,7 @@ class RebuildPowerCutTest {
     rebuild.copy(new Source(disk, COPIED), check, () -> false);
     assertThat(rebuild.keepsItsPlaces()).isTrue();
     rebuild.complete(List.of(), 2, "self");
-    disk.powerCut(new Random(1));
+    disk.powerCycle(new Random(1));
 
     finish(disk);
 
@@ -244,7 +244,7 @@ class RebuildPowerCutTest {
   @Test
   void aDamagedCopyIsNoneAndWhatWasThereStays() throws IOException {
     for (String damaged : List.of("checkpoint", "ready", "files/" + STATE)) {
-      ForgetfulDisk disk = lagging();
+      SimulatedDisk disk = lagging();
       ReplicaRebuild rebuild = new ReplicaRebuild(disk, FILES, _ -> {});
       rebuild.copy(new Source(disk, COPIED), FileCheck.NONE, () -> false);
       rebuild.complete(OWNED, 2, "self");
@@ -263,7 +263,7 @@ class RebuildPowerCutTest {
   /** The rest of the list names the directory above, which has the files of all groups. */
   @Test
   void aListOfDirectoriesThatLostItsEndRemovesNothing() throws IOException {
-    ForgetfulDisk disk = lagging();
+    SimulatedDisk disk = lagging();
     ReplicaRebuild rebuild = new ReplicaRebuild(disk, FILES, _ -> {});
     rebuild.copy(new Source(disk, COPIED), FileCheck.NONE, () -> false);
     rebuild.complete(OWNED, 2, "self");
@@ -279,7 +279,7 @@ class RebuildPowerCutTest {
   @Test
   void aDamagedVoteIsReplacedByOneThatCannotBeGivenAgain() throws IOException {
     for (String meta : List.of("", "term=x\nvotedFor=other\n", "votedFor=other\n")) {
-      ForgetfulDisk disk = lagging();
+      SimulatedDisk disk = lagging();
       Path path = FILES.journal().resolve(VoteFile.NAME);
       disk.writeDurably(path, meta.getBytes(StandardCharsets.UTF_8));
 
@@ -292,7 +292,7 @@ class RebuildPowerCutTest {
 
   @Test
   void aCompleteCopyIsNeverMadeAgain() throws IOException {
-    ForgetfulDisk disk = lagging();
+    SimulatedDisk disk = lagging();
     ReplicaRebuild rebuild = new ReplicaRebuild(disk, FILES, _ -> {});
     rebuild.copy(new Source(disk, COPIED), FileCheck.NONE, () -> false);
     rebuild.complete(OWNED, 2, "self");

@@ -78,7 +78,7 @@ class AnswerMemoryTest {
       ReadLimits limits = limits(MEBIBYTE, little);
       FetchResult result = value(fetch(offset, limits));
       assertThat(result.nextOffset()).isBetween(offset + 1, offset + 5);
-      assertThat(little.takenBytes()).isBetween(1_000L, 8_000L);
+      assertThat(little.reservedBytes()).isBetween(1_000L, 8_000L);
       limits.memory().close();
       offset = result.nextOffset();
       answers++;
@@ -96,9 +96,9 @@ class AnswerMemoryTest {
     var refused = refusal(poll(Poll.as(consumer), limits(MEBIBYTE, none)));
 
     assertThat(refused.code()).isEqualTo(ErrorCode.OVERLOADED);
-    assertThat(refused.facts()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
+    assertThat(refused.attributes()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
     assertThat(refusal(fetch(0, limits(MEBIBYTE, none))).code()).isEqualTo(ErrorCode.OVERLOADED);
-    assertThat(none.takenBytes()).isZero();
+    assertThat(none.reservedBytes()).isZero();
     assertThat(Consuming.texts(it.poll(Poll.as(consumer)))).hasSize(1);
   }
 

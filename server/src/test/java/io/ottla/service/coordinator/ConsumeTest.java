@@ -168,8 +168,8 @@ class ConsumeTest {
     var refused = refusal(it.tryPoll(Poll.as(id).after("AAAA")));
 
     assertThat(refused.code()).isEqualTo(ErrorCode.INVALID_REQUEST);
-    assertThat(refused.facts()).contains(new ErrorDetail.Field("cursor"));
-    assertThat(refusal(it.commits.commit(new CommitRequest.UpToCursor(id, "?"))).facts())
+    assertThat(refused.attributes()).contains(new ErrorDetail.Field("cursor"));
+    assertThat(refusal(it.commits.commit(new CommitRequest.UpToCursor(id, "?"))).attributes())
         .contains(new ErrorDetail.Field("cursor"));
   }
 
@@ -216,9 +216,9 @@ class ConsumeTest {
         .isEqualTo(ErrorCode.OFFSET_BEYOND_END);
     assertThat(refusal(commit(id, offset(0, 1), offset(2, 0))).code())
         .isEqualTo(ErrorCode.PARTITION_OUT_OF_RANGE);
-    assertThat(refusal(commit(id, offset(0, 1), offset(0, 2))).facts())
+    assertThat(refusal(commit(id, offset(0, 1), offset(0, 2))).attributes())
         .contains(new ErrorDetail.Index(1));
-    assertThat(refusal(commit(id, offset(0, -1))).facts())
+    assertThat(refusal(commit(id, offset(0, -1))).attributes())
         .contains(new ErrorDetail.Field("offset"));
     assertThat(it.committed(id, 0)).isEqualTo(-1);
     assertThat(value(commit(id, offset(0, 1))).committed())
@@ -288,7 +288,7 @@ class ConsumeTest {
 
     ServiceError refused = refusal(it.fetches.fetch(again));
     assertThat(refused.code()).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
-    assertThat(refused.facts()).contains(new ErrorDetail.Field("topic_id"));
+    assertThat(refused.attributes()).contains(new ErrorDetail.Field("topic_id"));
   }
 
   /** Whoever gets that number later must find no commits. */
@@ -334,9 +334,9 @@ class ConsumeTest {
         .isEqualTo(ErrorCode.CONSUMER_NOT_FOUND);
     assertThat(refusal(it.tryPoll(Poll.subscribe("nope"))).code())
         .isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
-    assertThat(refusal(it.tryPoll(Poll.as(id).group("other"))).facts())
+    assertThat(refusal(it.tryPoll(Poll.as(id).group("other"))).attributes())
         .contains(new ErrorDetail.Field("group"));
-    assertThat(refusal(it.tryPoll(Poll.subscribe(topic).group("consumer-" + id))).facts())
+    assertThat(refusal(it.tryPoll(Poll.subscribe(topic).group("consumer-" + id))).attributes())
         .contains(new ErrorDetail.Field("group"));
     var unknown = new OffsetsRequest.OfGroup(Optional.empty(), "nobody", Optional.empty());
     assertThat(refusal(it.offsets.describe(unknown)).code()).isEqualTo(ErrorCode.GROUP_NOT_FOUND);

@@ -236,7 +236,7 @@ class RecoveredMetadataTest {
       wasStopped = recoverUpTo(step);
 
       // It is refused only if nothing is left to do.
-      if (recover(disk, data) instanceof ServiceResult.Refused<List<String>>(var refusal)) {
+      if (recover(disk, data) instanceof ServiceResult.Rejected<List<String>>(var refusal)) {
         assertThat(refusal.detail()).as("step %d", step).contains("nothing has to be given up");
       }
       try (Consuming it = open()) {

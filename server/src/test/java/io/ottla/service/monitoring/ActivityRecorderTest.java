@@ -134,7 +134,7 @@ class ActivityRecorderTest {
   @Test
   void whatTopicsWithoutCountsOfTheirOwnDidIsInTheSumOnly() {
     recorder.look();
-    for (int i = 0; i < TopicTraffic.MOST_TOPICS; i++) {
+    for (int i = 0; i < TopicTraffic.MAX_TOPICS; i++) {
       published.add(new UUID(8, i), 1, 1);
     }
     published.add(liked, 5, 50);

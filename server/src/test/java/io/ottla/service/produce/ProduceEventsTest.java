@@ -133,7 +133,7 @@ class ProduceEventsTest {
     ServiceError refusal = refusal(start(request));
     assertThat(refusal.code()).isEqualTo(code);
     assertThat(refusal.appended()).contains(Appended.NO);
-    assertThat(refusal.facts().stream().filter(ErrorDetail.Index.class::isInstance).toList())
+    assertThat(refusal.attributes().stream().filter(ErrorDetail.Index.class::isInstance).toList())
         .isEqualTo(index == null ? List.of() : List.of(new ErrorDetail.Index(index)));
   }
 
@@ -208,7 +208,7 @@ class ProduceEventsTest {
 
     assertThat(refusal.code()).isEqualTo(ErrorCode.NOT_COMMITTED);
     assertThat(refusal.appended()).contains(Appended.UNKNOWN);
-    assertThat(refusal.facts()).contains(new ErrorDetail.RetryAfter(1));
+    assertThat(refusal.attributes()).contains(new ErrorDetail.RetryAfter(1));
     assertThat(log(0)).containsExactly("a");
   }
 
@@ -283,7 +283,7 @@ class ProduceEventsTest {
 
     assertThat(refusal.code()).isEqualTo(ErrorCode.NO_LEADER);
     assertThat(refusal.appended()).contains(Appended.NO);
-    assertThat(refusal.facts()).contains(new ErrorDetail.RetryAfter(1));
+    assertThat(refusal.attributes()).contains(new ErrorDetail.RetryAfter(1));
     assertThat(cluster.first.isIdle()).isTrue();
   }
 
@@ -344,7 +344,7 @@ class ProduceEventsTest {
   }
 
   private static ServiceError refusal(CompletableFuture<ServiceResult<ProduceResult>> answer) {
-    return ((ServiceResult.Refused<ProduceResult>) answer.join()).refusal();
+    return ((ServiceResult.Rejected<ProduceResult>) answer.join()).error();
   }
 
   private ScriptedGroup groupOf(int partition) {

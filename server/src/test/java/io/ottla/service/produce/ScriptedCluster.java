@@ -101,7 +101,7 @@ final class ScriptedCluster implements FakeServingCluster, TopicDirectory, AutoC
     return view()
         .topic(topic)
         .<ServiceResult<TopicRef>>map(found -> ServiceResult.ok(new TopicRef(this, found)))
-        .orElse(ServiceResult.refused(ErrorCode.TOPIC_NOT_FOUND, "no topic " + topic));
+        .orElse(ServiceResult.rejected(ErrorCode.TOPIC_NOT_FOUND, "no topic " + topic));
   }
 
   @Override

@@ -2,7 +2,7 @@ package io.ottla.state.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Entry;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.state.producer.ProducerMemory;
@@ -115,7 +115,7 @@ class ExactlyOnceTest {
 
   private final class World {
     private final String hint;
-    private final ForgetfulDisk disk = new ForgetfulDisk();
+    private final SimulatedDisk disk = new SimulatedDisk();
     private final List<Producer> producers = new ArrayList<>();
 
     /** Each producer's connections. Only the newest one's answers still reach it. */

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.disk.Disk;
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.ReplicatedState.Capture;
 import io.ottla.state.partition.DataCommand.Append;
@@ -32,7 +32,7 @@ class PartitionMetadataTest {
   private static final Path PLAIN = BROKER.resolve("topics/liked-0");
   private static final Path LONG = BROKER.resolve("topics/liked-0." + LIKED);
 
-  private final Disk disk = new ForgetfulDisk();
+  private final Disk disk = new SimulatedDisk();
   private byte[] checkpoint;
   private byte[] whole;
 

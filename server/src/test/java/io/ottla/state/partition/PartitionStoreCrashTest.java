@@ -2,7 +2,7 @@ package io.ottla.state.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.ReplicatedState.Capture;
 import io.ottla.state.producer.SequenceDedupToken;
@@ -53,8 +53,8 @@ class PartitionStoreCrashTest {
   private static final class History {
     private final String hint;
     private final Random random;
-    private final ForgetfulDisk disk = new ForgetfulDisk();
-    private final ForgetfulDisk witnessDisk = new ForgetfulDisk();
+    private final SimulatedDisk disk = new SimulatedDisk();
+    private final SimulatedDisk witnessDisk = new SimulatedDisk();
     private final Topics topics;
     private final List<Group> groups = new ArrayList<>();
     private final PartitionDirectories witnessDirectories;
@@ -84,10 +84,10 @@ class PartitionStoreCrashTest {
             case 0 -> group.beginCheckpoint();
             case 1, 2 -> group.finishCheckpoint();
             case 3 -> crash();
-            case 4 -> disk.cutPowerAfter(1 + random.nextInt(12));
+            case 4 -> disk.failPowerAfter(1 + random.nextInt(12));
             default -> group.applyNext();
           }
-        } catch (ForgetfulDisk.PowerCutException e) {
+        } catch (SimulatedDisk.PowerFailureException e) {
           crash();
         }
       }
@@ -100,7 +100,7 @@ class PartitionStoreCrashTest {
 
     private void crash() throws IOException {
       cuts++;
-      disk.powerCut(random);
+      disk.powerCycle(random);
       start();
       for (Group group : groups) {
         group.model.check(group.store, hint);

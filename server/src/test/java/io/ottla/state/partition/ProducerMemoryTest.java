@@ -18,7 +18,7 @@ class ProducerMemoryTest {
   @Test
   void theUsualHeapHasRoomForAThousandProducersInAHundredPartitions() {
     MemoryBudget budget = MemoryBudget.ofHeap(USUAL_HEAP_BYTES);
-    var memory = new ProducerMemory(() -> budget.producerBytesBeside(REPLICAS));
+    var memory = new ProducerMemory(() -> budget.producerBytesFor(REPLICAS));
     List<PartitionProducers> partitions = new ArrayList<>();
     for (int replica = 0; replica < REPLICAS; replica++) {
       ProducerMemory.StoreMemory share = memory.open();

@@ -1,6 +1,6 @@
 package io.ottla.state.partition;
 
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.state.producer.ProducerMemory;
@@ -15,7 +15,7 @@ import java.util.UUID;
 /** A store that starts again from its last checkpoint and the journal. */
 final class ReplayedStore {
   Path directory = Path.of("/broker");
-  ForgetfulDisk disk = new ForgetfulDisk();
+  SimulatedDisk disk = new SimulatedDisk();
   final ProducerMemory memory = ProducerMemory.unlimited();
   DataGroupStateMachine store;
   int group = 1;
@@ -36,7 +36,7 @@ final class ReplayedStore {
   }
 
   void cutPower(Random random) throws IOException {
-    disk.powerCut(random);
+    disk.powerCycle(random);
     store = null;
     restart();
   }

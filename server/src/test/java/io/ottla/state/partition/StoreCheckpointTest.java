@@ -2,7 +2,7 @@ package io.ottla.state.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Entry;
 import io.ottla.state.partition.DataCommand.Append;
 import io.ottla.state.partition.DataCommand.CreatePartition;
@@ -33,7 +33,7 @@ class StoreCheckpointTest {
   private final long seed = Long.getLong("ottla.seed", System.nanoTime());
   private final Random random = new Random(seed);
   private final ProducerMemory memory = new ProducerMemory(() -> 1 << 20);
-  private final ForgetfulDisk disk = new ForgetfulDisk();
+  private final SimulatedDisk disk = new SimulatedDisk();
   private long index;
 
   @Test

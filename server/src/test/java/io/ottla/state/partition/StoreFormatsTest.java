@@ -3,7 +3,7 @@ package io.ottla.state.partition;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Entry;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.partition.DataCommand.AlterPartition;
@@ -83,7 +83,7 @@ class StoreFormatsTest {
   /** Each entry is a second later than the one before, so each batch gets a segment. */
   private static final PartitionConfig COMPACTED = new PartitionConfig(1 << 20, 1, -1, -1, true);
 
-  private final ForgetfulDisk disk = new ForgetfulDisk();
+  private final SimulatedDisk disk = new SimulatedDisk();
 
   private static List<DataCommand> commands() {
     KeptOffsets.Builder kept = new KeptOffsets.Builder(40);

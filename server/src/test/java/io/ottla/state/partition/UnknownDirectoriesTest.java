@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.platform.disk.Disk;
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.ReplicatedState.Capture;
 import io.ottla.state.partition.DataCommand.Append;
@@ -34,7 +34,7 @@ class UnknownDirectoriesTest {
   private static final Path ASIDE = TOPICS.resolve("liked-0." + OLD + ".deleted");
   private static final String SEGMENT = "00000000000000000000.log";
 
-  private final Disk disk = new ForgetfulDisk();
+  private final Disk disk = new SimulatedDisk();
   private long index;
 
   @Test

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.storage.record.BatchFormat;
 import io.ottla.storage.record.BatchPatch;
 import io.ottla.storage.record.Compression;
@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 class CompactionTest {
   private static final LogConfig CONFIG = new LogConfig(500, 1_000_000, 90);
 
-  private final Disk disk = new ForgetfulDisk();
+  private final Disk disk = new SimulatedDisk();
   private final Path directory = Path.of("/broker/liked-0");
 
   @Test
@@ -221,7 +221,7 @@ class CompactionTest {
   @Test
   void aCheckpointMakesItDurableAtOnce() throws IOException {
     for (int seed = 0; seed < 20; seed++) {
-      ForgetfulDisk powered = new ForgetfulDisk();
+      SimulatedDisk powered = new SimulatedDisk();
       LogCheckpoint checkpoint;
       List<String> values;
       try (PartitionLog log = filled(powered, 20)) {
@@ -234,7 +234,7 @@ class CompactionTest {
         values = Logs.readAll(log, 100);
       }
 
-      powered.powerCut(new Random(seed));
+      powered.powerCycle(new Random(seed));
 
       try (PartitionLog log =
           PartitionLog.restore(powered, directory, CONFIG, new OpenFiles(3), checkpoint)) {

@@ -3,7 +3,7 @@ package io.ottla.storage.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.disk.Disk;
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
@@ -29,7 +29,7 @@ class LogDamageTest {
   private static final LogConfig CONFIG = new LogConfig(500, 1_000_000, 90);
   private static final int RECORDS = 20;
 
-  private final Disk disk = new ForgetfulDisk();
+  private final Disk disk = new SimulatedDisk();
   private final OpenFiles openFiles = new OpenFiles(3);
   private final Path directory = Path.of("/broker/liked-0");
   private LogCheckpoint checkpoint;

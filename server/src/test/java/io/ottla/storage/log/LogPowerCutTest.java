@@ -2,8 +2,8 @@ package io.ottla.storage.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.platform.disk.ForgetfulDisk;
-import io.ottla.platform.disk.ForgetfulDisk.PowerCutException;
+import io.ottla.platform.disk.SimulatedDisk;
+import io.ottla.platform.disk.SimulatedDisk.PowerFailureException;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.segment.OpenFiles;
 import io.ottla.storage.segment.ReadResult;
@@ -52,7 +52,7 @@ class LogPowerCutTest {
     private final Random random;
     private final LogConfig config;
     private final List<Operation> operations = new ArrayList<>();
-    private final ForgetfulDisk disk = new ForgetfulDisk();
+    private final SimulatedDisk disk = new SimulatedDisk();
     private final OpenFiles openFiles = new OpenFiles(2);
     private int applied;
     private PartitionLog log;
@@ -70,14 +70,14 @@ class LogPowerCutTest {
       boolean running = true;
       while (running) {
         if (random.nextInt(4) > 0) {
-          disk.cutPowerAfter(random.nextInt(150));
+          disk.failPowerAfter(random.nextInt(150));
         }
         try {
           start();
           work();
           running = false;
-        } catch (PowerCutException e) {
-          disk.powerCut(random);
+        } catch (PowerFailureException e) {
+          disk.powerCycle(random);
         }
       }
       assertThat(Logs.files(disk, LOG, ".log")).isEqualTo(neverCut());
@@ -169,13 +169,13 @@ class LogPowerCutTest {
     }
 
     private LogCheckpoint modelAt(int operationCount) throws IOException {
-      try (PartitionLog model = replayed(operationCount, new ForgetfulDisk())) {
+      try (PartitionLog model = replayed(operationCount, new SimulatedDisk())) {
         return model.capture().checkpoint();
       }
     }
 
     private Map<String, ByteBuffer> neverCut() throws IOException {
-      ForgetfulDisk other = new ForgetfulDisk();
+      SimulatedDisk other = new SimulatedDisk();
       try (PartitionLog model = replayed(operations.size(), other)) {
         model.capture().removeDoomed();
         assertThat(Logs.readAll(log, 300)).isEqualTo(Logs.readAll(model, 3000));
@@ -183,7 +183,7 @@ class LogPowerCutTest {
       return Logs.files(other, LOG, ".log");
     }
 
-    private PartitionLog replayed(int operationCount, ForgetfulDisk other) throws IOException {
+    private PartitionLog replayed(int operationCount, SimulatedDisk other) throws IOException {
       PartitionLog model = PartitionLog.create(other, LOG, config, new OpenFiles(9));
       for (Operation operation : operations.subList(0, operationCount)) {
         operation.applyTo(model);

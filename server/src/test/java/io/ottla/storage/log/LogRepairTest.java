@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.storage.log.LogRepair.ScrubPoint;
 import io.ottla.storage.log.LogRepair.Scrubbed;
 import io.ottla.storage.record.BatchFormat;
@@ -43,7 +43,7 @@ class LogRepairTest {
   private static final LogConfig CONFIG = new LogConfig(1_200, 1_000_000, 200);
   private static final int RECORDS = 60;
 
-  private final Disk disk = new ForgetfulDisk();
+  private final Disk disk = new SimulatedDisk();
   private final OpenFiles openFiles = new OpenFiles(3);
   private final Path mine = Path.of("/broker-1/liked-0");
   private final Path theirs = Path.of("/broker-2/liked-0");

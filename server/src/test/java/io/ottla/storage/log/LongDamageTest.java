@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.storage.record.BatchFormat;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.segment.BatchPosition;
@@ -27,7 +27,7 @@ class LongDamageTest {
   private static final LogConfig CONFIG = new LogConfig(1 << 30, 1_000_000, 4096);
   private static final Path DIRECTORY = Path.of("/broker-1/liked-0");
 
-  private final Disk real = new ForgetfulDisk();
+  private final Disk real = new SimulatedDisk();
   private final WatchedDisk watched = new WatchedDisk(real);
 
   @Test

@@ -2,7 +2,7 @@ package io.ottla.storage.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
@@ -50,8 +50,8 @@ class RandomCompactionTest {
     private final Random random;
     private final RandomRecords shapes;
     private final LogConfig config;
-    private final ForgetfulDisk disk = new ForgetfulDisk();
-    private final ForgetfulDisk otherDisk = new ForgetfulDisk();
+    private final SimulatedDisk disk = new SimulatedDisk();
+    private final SimulatedDisk otherDisk = new SimulatedDisk();
     private final OpenFiles openFiles = new OpenFiles(2);
     private final TreeMap<Long, StoredRecord> model = new TreeMap<>();
     private final PartitionLog other;

@@ -2,7 +2,7 @@ package io.ottla.storage.log;
 
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
-import io.ottla.platform.disk.PassingFile;
+import io.ottla.platform.disk.ForwardingDiskFile;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -63,7 +63,7 @@ public final class WatchedDisk {
             });
   }
 
-  private final class WatchedFile extends PassingFile {
+  private final class WatchedFile extends ForwardingDiskFile {
     WatchedFile(DiskFile real) {
       super(real);
     }

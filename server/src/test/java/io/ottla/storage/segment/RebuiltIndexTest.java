@@ -3,7 +3,7 @@ package io.ottla.storage.segment;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.disk.Disk;
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.storage.log.LogCapture;
 import io.ottla.storage.log.LogCheckpoint;
 import io.ottla.storage.log.LogConfig;
@@ -20,7 +20,7 @@ class RebuiltIndexTest {
   private static final LogConfig CONFIG = new LogConfig(1 << 20, 1_000_000, 4096);
   private static final Path DIRECTORY = Path.of("/broker-1/liked-0");
 
-  private final Disk real = new ForgetfulDisk();
+  private final Disk real = new SimulatedDisk();
   private final WatchedDisk watched = new WatchedDisk(real);
   private boolean grown;
 

@@ -1,6 +1,6 @@
 package io.ottla.cluster.directory.layout;
 
-import io.ottla.platform.disk.OwnersOnly;
+import io.ottla.platform.disk.OwnerOnlyPermissions;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -41,7 +41,7 @@ public final class DeploymentLock implements AutoCloseable {
             FileChannel.open(
                 directory.resolve("deployment.lock"),
                 Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
-                OwnersOnly.file());
+                OwnerOnlyPermissions.file());
         channels.add(channel);
         if (tryLock(channel) == null) {
           throw new InUseException(directory);

@@ -120,9 +120,9 @@ public final class GetEvents implements RequestHandler {
 
   private static EventStream openedOrPassing(ServiceResult<EventStream> opened)
       throws ProblemException {
-    return opened instanceof ServiceResult.Refused<EventStream>(ServiceError refusal)
+    return opened instanceof ServiceResult.Rejected<EventStream>(ServiceError refusal)
             && refusal.code().retriable()
-            && !refusal.isOfOtherNode()
+            && !refusal.requiresForwarding()
         ? new RefusedStream(refusal)
         : RequestHandler.orProblem(opened);
   }
@@ -151,7 +151,7 @@ public final class GetEvents implements RequestHandler {
 
     @Override
     public ServiceResult<StreamPart> next(Duration maxWait) {
-      return ServiceResult.refused(refusal);
+      return ServiceResult.rejected(refusal);
     }
 
     @Override

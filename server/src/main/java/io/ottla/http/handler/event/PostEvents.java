@@ -63,9 +63,9 @@ public final class PostEvents implements RequestHandler {
     int events = parsed.request().events().size();
     long idBytes = parsed.request().hasIds() ? ProduceBody.heapBytesOfIds(events) : 0;
     long bytes = (long) events * EVENT_BYTES + idBytes;
-    if (events > FREE_EVENTS && !request.memory().request().tryTake(bytes)) {
+    if (events > FREE_EVENTS && !request.memory().request().tryReserve(bytes)) {
       parsed = null; // a request must not hold the memory that it waits for
-      if (!request.memory().request().take(bytes, PATIENCE)) {
+      if (!request.memory().request().reserve(bytes, PATIENCE)) {
         throw ProblemException.overloaded().notAppended();
       }
       parsed = read(request);

@@ -40,9 +40,9 @@ final class StreamedEvents implements StreamBody {
   private void gatherNext(StreamOutput out, Duration wait) throws InterruptedException {
     switch (events.next(wait)) {
       case ServiceResult.Ok<StreamPart>(StreamPart part) -> form.write(part, out);
-      case ServiceResult.Refused<StreamPart>(ServiceError refusal) -> {
+      case ServiceResult.Rejected<StreamPart>(ServiceError refusal) -> {
         // If the coordinator has moved, the client connects again, and is passed on to it.
-        if (!refusal.isOfOtherNode()) {
+        if (!refusal.requiresForwarding()) {
           form.write(Problem.of(refusal), out);
         }
         ended = true;

@@ -106,7 +106,7 @@ final class DeploymentMetrics {
         names.put(topic.id(), new String[] {cluster.cluster(), topic.name()});
       }
     }
-    traffic.keepOnly(names::containsKey);
+    traffic.retainTopics(names::containsKey);
     Map<UUID, TopicTraffic.TrafficCounts> counts = traffic.topics();
     counts.forEach(
         (id, counted) -> {
@@ -116,7 +116,7 @@ final class DeploymentMetrics {
             scrape.add(bytes, counted.bytes(), labels);
           }
         });
-    if (names.size() <= TopicTraffic.MOST_TOPICS) {
+    if (names.size() <= TopicTraffic.MAX_TOPICS) {
       names.forEach(
           (id, labels) -> {
             if (!counts.containsKey(id)) {

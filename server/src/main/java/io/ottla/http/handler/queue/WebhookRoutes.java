@@ -131,6 +131,6 @@ public final class WebhookRoutes {
     ServedQueue queue = QueueRoutes.find(use, request, fields, DESCRIBE);
     return queue.queue().webhook().isPresent()
         ? queue
-        : orProblem(ServiceResult.refused(ErrorCode.QUEUE_NOT_FOUND, "this queue is no webhook"));
+        : orProblem(ServiceResult.rejected(ErrorCode.QUEUE_NOT_FOUND, "this queue is no webhook"));
   }
 }

@@ -204,7 +204,7 @@ final class LineReader implements Runnable {
     }
     long held =
         (long) EVENT_BYTES * parsed.size() + NumberedEvent.ids(parsed) * Event.ID_HEAP_BYTES;
-    if (!memory.tryTake(held)) {
+    if (!memory.tryReserve(held)) {
       pieces.awaitIdle();
       held = 0;
     }
@@ -225,7 +225,7 @@ final class LineReader implements Runnable {
         Math.max(
             Math.min(2 * buffer.length, USUAL_BUFFER_BYTES),
             tailBytes > USUAL_BUFFER_BYTES / 2 ? Math.min(2 * tailBytes, MAX_LINE_BYTES + 2) : 0);
-    if (!memory.tryTake(wanted)) {
+    if (!memory.tryReserve(wanted)) {
       pieces.awaitIdle();
       if (!pieces.isIdle()) {
         return; // the upload is over, but its last piece may still need the buffer
@@ -252,7 +252,7 @@ final class LineReader implements Runnable {
 
   private void awaitMemory(int bytes) throws ProblemException, InterruptedException {
     long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
-    while (!memory.tryTake(bytes)) {
+    while (!memory.tryReserve(bytes)) {
       if (body.isAbandoned() || System.nanoTime() - deadlineNanos > 0) {
         throw ProblemException.overloaded();
       }

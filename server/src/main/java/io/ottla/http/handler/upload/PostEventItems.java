@@ -56,7 +56,7 @@ public final class PostEventItems implements RequestHandler {
     List<NumberedEvent> events =
         JsonItems.read(request.body(), request.bodyLengthBytes(), query.parser(), stream::check);
     long idBytes = ProduceBody.heapBytesOfIds(NumberedEvent.ids(events));
-    if (idBytes > 0 && !request.memory().request().tryTake(idBytes)) {
+    if (idBytes > 0 && !request.memory().request().tryReserve(idBytes)) {
       throw ProblemException.overloaded().notAppended();
     }
     Optional<ServiceError> refusal = append(events, stream);

@@ -80,7 +80,7 @@ final class UploadChunks {
     lock.lock();
     try {
       if (isIdle()) {
-        memory.give(held);
+        memory.release(held);
       } else {
         heldBytes += held;
       }
@@ -162,7 +162,7 @@ final class UploadChunks {
 
   /** Declares that the piece is committed. Called by the committer. */
   void committed(Piece piece) {
-    memory.give(piece.heldBytes());
+    memory.release(piece.heldBytes());
     lock.lock();
     try {
       committing = false;

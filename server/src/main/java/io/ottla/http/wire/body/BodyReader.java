@@ -81,7 +81,7 @@ public final class BodyReader implements AutoCloseable {
       wanted = (int) Math.min(wanted, promisedBytes);
     }
     long more = Math.max(0, wanted - FIRST_BYTES) - chargedBytes;
-    if (!memory.tryTake(more)) {
+    if (!memory.tryReserve(more)) {
       throw ProblemException.overloaded();
     }
     chargedBytes += more;
@@ -96,7 +96,7 @@ public final class BodyReader implements AutoCloseable {
 
   @Override
   public void close() {
-    memory.give(chargedBytes);
+    memory.release(chargedBytes);
     chargedBytes = 0;
   }
 }

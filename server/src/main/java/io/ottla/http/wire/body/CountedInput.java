@@ -107,7 +107,7 @@ public final class CountedInput implements ConnectionContext, AutoCloseable {
       }
     }
     headBytes += at - from + LINE_BYTES * lines;
-    if (headBytes > FREE_BYTES && !memory.holdAtLeast(headBytes, Duration.ZERO)) {
+    if (headBytes > FREE_BYTES && !memory.ensureReserved(headBytes, Duration.ZERO)) {
       throw new NoMemoryException();
     }
   }
@@ -127,7 +127,7 @@ public final class CountedInput implements ConnectionContext, AutoCloseable {
    * one.
    */
   public void answered() {
-    memory.giveAll();
+    memory.releaseAll();
     headBytes = 0;
     inHead = true;
     hasBegun = false;

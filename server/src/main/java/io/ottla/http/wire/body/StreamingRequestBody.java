@@ -93,7 +93,7 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
   }
 
   private void takeInflater() throws ProblemException {
-    if (!memory.tryTake(INFLATER_BYTES)) {
+    if (!memory.tryReserve(INFLATER_BYTES)) {
       throw ProblemException.overloaded();
     }
     takenBytes = INFLATER_BYTES;
@@ -227,7 +227,7 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
   private void end() {
     if (decoder != null) {
       decoder.close();
-      memory.give(takenBytes);
+      memory.release(takenBytes);
       takenBytes = 0;
     }
   }

@@ -89,7 +89,7 @@ final class Unzstd implements BodyDecoder {
   }
 
   private void take(long bytes) throws ProblemException {
-    if (!memory.tryTake(bytes)) {
+    if (!memory.tryReserve(bytes)) {
       throw ProblemException.overloaded();
     }
     takenBytes += bytes;
@@ -117,7 +117,7 @@ final class Unzstd implements BodyDecoder {
     } catch (IOException e) {
       // The stream holds neither a file nor a socket.
     } finally {
-      memory.give(takenBytes);
+      memory.release(takenBytes);
       takenBytes = 0;
     }
   }

@@ -46,7 +46,7 @@ public final class HostCheck {
             ("This server does not go by the name %s: the Host header must be 127.0.0.1,"
                     + " localhost or [::1], with any port. Add the name to the setting"
                     + " allowed_hosts (--allowed-hosts), or have a proxy send such a Host.")
-                .formatted(ServiceError.repeated(hostName(host))));
+                .formatted(ServiceError.abbreviate(hostName(host))));
       }
       lastAccepted = host;
     }
@@ -59,7 +59,7 @@ public final class HostCheck {
           ("Requests from pages of another origin are refused, and the Origin was %s."
                   + " Add it to the setting allowed_origins (--allowed-origins), or have a proxy"
                   + " that checks its users remove Origin.")
-              .formatted(ServiceError.repeated(origin.get())));
+              .formatted(ServiceError.abbreviate(origin.get())));
     }
     if (isFrom(headers, "cross-site")) {
       throw refused(

@@ -69,7 +69,7 @@ public enum Media {
       throw unsupported(
           "Bodies must be %s here, and the Content-Type was %s. Set that header to what the body is."
               .formatted(
-                  names(accepted), name.isEmpty() ? "missing" : ServiceError.repeated(name)));
+                  names(accepted), name.isEmpty() ? "missing" : ServiceError.abbreviate(name)));
     }
     if (semicolon >= 0 && media != BYTES) {
       checkCharset(contentType.substring(semicolon).toLowerCase(Locale.ROOT));
@@ -92,7 +92,7 @@ public enum Media {
       if (!name.startsWith("utf-8") && !name.startsWith("utf8") && !name.startsWith("us-ascii")) {
         throw unsupported(
             "Bodies must be UTF-8, and the charset was "
-                + ServiceError.repeated(name)
+                + ServiceError.abbreviate(name)
                 + ". Convert the body, and leave the charset out.");
       }
     }

@@ -58,7 +58,7 @@ public final class PercentEncoding {
           throw new ProblemException(invalid("The query is not valid percent-encoded UTF-8."));
         }
         if (parameters.put(name, value) != null) {
-          String shown = ServiceError.repeated(name);
+          String shown = ServiceError.abbreviate(name);
           throw new ProblemException(
               invalid("\"" + shown + "\" is given twice.").with("field", shown));
         }

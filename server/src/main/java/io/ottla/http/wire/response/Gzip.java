@@ -40,11 +40,11 @@ public final class Gzip {
     if (lengthBytes < LEAST_BYTES
         || reply.headers().containsKey("Content-Encoding")
         || !isWanted(request)
-        || !memory.tryTake(lengthBytes)) {
+        || !memory.tryReserve(lengthBytes)) {
       return reply;
     }
     JsonBuffer zipped = zip(reply.body());
-    memory.give(Math.max(0, lengthBytes - zipped.array().length));
+    memory.release(Math.max(0, lengthBytes - zipped.array().length));
     String vary = reply.headers().get("Vary");
     return new Reply.Whole(
             reply.status(), reply.contentType(), zipped, reply.headers(), reply.problem())

@@ -89,7 +89,7 @@ public final class StreamOutput implements StreamReader {
     byte[] bytes = gathered;
     gathered = NOTHING;
     gatheredBytes = 0;
-    if (!memory.holdAtLeast(lengthBytes, SlowClients.ROOM_PATIENCE)) {
+    if (!memory.ensureReserved(lengthBytes, SlowClients.ROOM_PATIENCE)) {
       throw new IOException("there is no memory for a part of a stream");
     }
     try {
@@ -105,7 +105,7 @@ public final class StreamOutput implements StreamReader {
       pause(client.meter().sent(lengthBytes));
     } finally {
       slowClients.written(client);
-      memory.giveAll();
+      memory.releaseAll();
     }
   }
 

@@ -98,7 +98,7 @@ public final class AutoTopicCreation {
         created.accept(call.client(), topic);
         yield Errors.NONE;
       }
-      case ServiceResult.Refused<TopicDescription>(ServiceError refusal) ->
+      case ServiceResult.Rejected<TopicDescription>(ServiceError refusal) ->
           errorOf(call, topic, refusal);
     };
   }

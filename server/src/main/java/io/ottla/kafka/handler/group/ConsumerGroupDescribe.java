@@ -53,7 +53,7 @@ final class ConsumerGroupDescribe implements Handler<ConsumerGroupDescribeReques
     var answer =
         call.useCases().coordinatedGroups(call.rights()).describe(call.seat().cluster(), name);
     return switch (answer) {
-      case ServiceResult.Refused<CoordinatedGroup>(ServiceError refusal) ->
+      case ServiceResult.Rejected<CoordinatedGroup>(ServiceError refusal) ->
           refused(name, GroupErrors.of(refusal.code()), refusal.detail());
       case ServiceResult.Ok<CoordinatedGroup>(CoordinatedGroup group) ->
           GroupStates.type(group).equals(GroupStates.CONSUMER)

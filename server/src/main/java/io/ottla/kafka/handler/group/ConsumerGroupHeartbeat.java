@@ -68,7 +68,7 @@ final class ConsumerGroupHeartbeat implements Handler<ConsumerGroupHeartbeatRequ
             Optional.ofNullable(asked.topicPartitions()).map(ConsumerGroupHeartbeat::owned));
     var answer =
         call.useCases().groupMembership(call.rights()).heartbeat(call.seat().cluster(), request);
-    if (answer instanceof ServiceResult.Refused<?>(ServiceError refusal)) {
+    if (answer instanceof ServiceResult.Rejected<?>(ServiceError refusal)) {
       return refused(error(refusal), refusal.detail());
     }
     Optional<ConsumerHeartbeatResult> place = GroupErrors.value(answer);

@@ -45,7 +45,7 @@ final class DeleteGroups implements Handler<DeleteGroupsRequestData> {
             : call.useCases().coordinatedGroups(call.rights()).delete(cluster, name);
     return switch (deleted) {
       case ServiceResult.Ok<Done> _ -> Errors.NONE;
-      case ServiceResult.Refused<Done>(ServiceError refusal) -> GroupErrors.of(refusal.code());
+      case ServiceResult.Rejected<Done>(ServiceError refusal) -> GroupErrors.of(refusal.code());
     };
   }
 }

@@ -53,7 +53,7 @@ final class DescribeGroups implements Handler<DescribeGroupsRequestData> {
               .setAuthorizedOperations(
                   GroupOperations.of(
                       call.seat(), call.client(), name, call.body().includeAuthorizedOperations()));
-      case ServiceResult.Refused<CoordinatedGroup>(ServiceError refusal) -> {
+      case ServiceResult.Rejected<CoordinatedGroup>(ServiceError refusal) -> {
         boolean isDead = refusal.code() == ErrorCode.GROUP_NOT_FOUND && call.version() < NOT_FOUND;
         Errors error = isDead ? Errors.NONE : GroupErrors.of(refusal.code());
         yield new DescribedGroup()

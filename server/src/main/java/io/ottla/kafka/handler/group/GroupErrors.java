@@ -30,7 +30,7 @@ public final class GroupErrors {
   /** Returns the error of an answer; {@code NONE} for a value. */
   static <T> Errors of(ServiceResult<ClassicReply<T>> answer) {
     return switch (answer) {
-      case ServiceResult.Refused<ClassicReply<T>>(ServiceError refusal) -> of(refusal.code());
+      case ServiceResult.Rejected<ClassicReply<T>>(ServiceError refusal) -> of(refusal.code());
       case ServiceResult.Ok<ClassicReply<T>>(ClassicReply<T> reply) -> ofReply(reply);
     };
   }

@@ -28,7 +28,7 @@ final class ListGroups implements Handler<ListGroupsRequestData> {
       switch (call.useCases()
           .coordinatedGroups(call.rights())
           .list(call.seat().cluster(), dataGroup.number())) {
-        case ServiceResult.Refused<List<CoordinatedGroup>>(ServiceError refusal) -> {
+        case ServiceResult.Rejected<List<CoordinatedGroup>>(ServiceError refusal) -> {
           return new Response.Ready(
               new ListGroupsResponse(
                   new ListGroupsResponseData()

@@ -56,7 +56,7 @@ final class OffsetCommit implements Handler<OffsetCommitRequestData> {
     var request =
         new KafkaCommitRequest(asked.groupId(), caller, asked.generationIdOrMemberEpoch(), commits);
     return switch (call.useCases().groupOffsets(call.rights()).commit(names.cluster(), request)) {
-      case ServiceResult.Refused<CommitOutcome>(ServiceError refusal) ->
+      case ServiceResult.Rejected<CommitOutcome>(ServiceError refusal) ->
           answer(asked, _ -> GroupErrors.of(refusal.code()));
       case ServiceResult.Ok<CommitOutcome>(CommitOutcome outcome) -> {
         Errors error = GroupErrors.ofReply(outcome.reply());

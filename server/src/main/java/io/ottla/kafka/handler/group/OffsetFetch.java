@@ -88,7 +88,7 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
       return answer.setErrorCode(Errors.NOT_COORDINATOR.code());
     }
     return switch (offsets.fetch(names.cluster(), group.groupId())) {
-      case ServiceResult.Refused<SortedMap<CommittedPartition, CommittedOffset>>(
+      case ServiceResult.Rejected<SortedMap<CommittedPartition, CommittedOffset>>(
               ServiceError refusal) ->
           answer.setErrorCode(GroupErrors.of(refusal.code()).code());
       case ServiceResult.Ok<SortedMap<CommittedPartition, CommittedOffset>>(var known) ->

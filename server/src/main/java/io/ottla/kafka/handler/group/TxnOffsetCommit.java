@@ -96,7 +96,7 @@ final class TxnOffsetCommit implements Handler<TxnOffsetCommitRequestData> {
             call.useCases()
                 .groupOffsets(call.rights())
                 .hold(cluster, request, producer, given.number()))) {
-      case ServiceResult.Refused<CommitOutcome>(ServiceError refusal) ->
+      case ServiceResult.Rejected<CommitOutcome>(ServiceError refusal) ->
           _ -> GroupErrors.of(refusal.code());
       // Producers know fewer errors of groups than consumers do.
       case ServiceResult.Ok<CommitOutcome>(CommitOutcome outcome) ->

@@ -41,7 +41,7 @@ final class InitProducerId implements Handler<InitProducerIdRequestData> {
             switch (call.useCases().allocateProducerId(call.rights()).allocate(cluster)) {
               case ServiceResult.Ok<Long>(Long id) ->
                   answer.setProducerId(id).setProducerEpoch((short) 0);
-              case ServiceResult.Refused<Long>(ServiceError refusal) ->
+              case ServiceResult.Rejected<Long>(ServiceError refusal) ->
                   answer.setErrorCode(errorOf(refusal.code()).code());
             }));
   }

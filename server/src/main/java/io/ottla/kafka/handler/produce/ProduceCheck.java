@@ -48,7 +48,7 @@ final class ProduceCheck {
 
   /** The topic whose partitions are checked, or the reason why none of them can be written to. */
   private ServiceResult<Topic> topic =
-      ServiceResult.refused(ErrorCode.TOPIC_NOT_FOUND, "no topic is named");
+      ServiceResult.rejected(ErrorCode.TOPIC_NOT_FOUND, "no topic is named");
 
   ProduceCheck(Call<ProduceRequestData> call) {
     this.call = call;
@@ -65,7 +65,7 @@ final class ProduceCheck {
   /** Checks whether this broker takes a batch for the partition, and the batch itself. */
   Checked check(PartitionProduceData partition) {
     return switch (topic) {
-      case ServiceResult.Refused<Topic>(ServiceError refusal) ->
+      case ServiceResult.Rejected<Topic>(ServiceError refusal) ->
           new Checked.Refused(errorOf(refusal.code()), refusal.detail());
       case ServiceResult.Ok<Topic>(Topic found) -> check(found, partition);
     };

@@ -136,7 +136,7 @@ final class ShareFetch {
     epoch = askedEpoch;
     switch (ShareGroups.find(call, group == null ? "" : group, Action.CONSUME)
         .then(ServedQueue::forWorkers)) {
-      case ServiceResult.Refused<ServedQueue>(ServiceError refusal) ->
+      case ServiceResult.Rejected<ServedQueue>(ServiceError refusal) ->
           error =
               refusal.code() == ErrorCode.FORBIDDEN
                   ? Errors.GROUP_AUTHORIZATION_FAILED

@@ -66,7 +66,7 @@ public final class ShareGroups {
   /** Returns the caller's queues, if this broker coordinates the group. */
   static ServiceResult<Queues> coordinated(Call<?> call, String group, Action action) {
     return GroupErrors.elsewhere(call.seat(), group).isPresent()
-        ? ServiceResult.refused(
+        ? ServiceResult.rejected(
             ErrorCode.COORDINATOR_CHANGED, "another broker coordinates the group")
         : ServiceResult.ok(call.useCases().queues(call.rights(), action));
   }
@@ -74,7 +74,7 @@ public final class ShareGroups {
   /** Returns the value of an answer, or hands its refusal to the setters of a message. */
   static <T> Optional<T> orError(
       ServiceResult<T> answer, Consumer<Short> code, Consumer<String> message) {
-    if (answer instanceof ServiceResult.Refused<T>(ServiceError refusal)) {
+    if (answer instanceof ServiceResult.Rejected<T>(ServiceError refusal)) {
       boolean isOfTopic = refusal.code() == ErrorCode.FORBIDDEN && refusal.isInField("topic");
       code.accept(
           (isOfTopic ? Errors.TOPIC_AUTHORIZATION_FAILED : GroupErrors.of(refusal.code())).code());
@@ -126,7 +126,7 @@ public final class ShareGroups {
             .or(() -> members.find(cluster, group, id).map(ShareMember::topics))
             .orElse(null);
     if (names == null) {
-      return ServiceResult.refused(ErrorCode.CONSUMER_NOT_FOUND, "the member has to join again");
+      return ServiceResult.rejected(ErrorCode.CONSUMER_NOT_FOUND, "the member has to join again");
     }
     List<Topic> topics =
         names.stream().distinct().flatMap(name -> cluster.view().topic(name).stream()).toList();

@@ -47,7 +47,7 @@ public final class Administration {
    */
   static ServiceResult<String> operable(Call<?> call, String topic) {
     return call.seat().isLedElsewhere()
-        ? ServiceResult.refused(ErrorCode.COORDINATOR_CHANGED, "another node leads the cluster")
+        ? ServiceResult.rejected(ErrorCode.COORDINATOR_CHANGED, "another node leads the cluster")
         : permitted(call, topic);
   }
 
@@ -57,7 +57,7 @@ public final class Administration {
         new AuthorizationContext(call.client().principal().rights(), Action.OPERATE);
     return permit
         .refusalOfTopic(call.seat().cluster().name(), topic, Optional.empty())
-        .<ServiceResult<String>>map(ServiceResult::refused)
+        .<ServiceResult<String>>map(ServiceResult::rejected)
         .orElseGet(() -> ServiceResult.ok(topic));
   }
 
@@ -75,7 +75,7 @@ public final class Administration {
         .map(ServiceResult::ok)
         .orElseGet(
             () ->
-                ServiceResult.refused(
+                ServiceResult.rejected(
                     ErrorCode.FORBIDDEN, "your rights do not include this cluster"));
   }
 
@@ -87,13 +87,13 @@ public final class Administration {
 
   /** Returns the refusal of the rest of a request whose time is over, of which nothing is done. */
   static <T> ServiceResult<T> timedOut() {
-    return ServiceResult.refused(
+    return ServiceResult.rejected(
         ErrorCode.NOT_READY, "the time was over before it was this one's turn");
   }
 
   /** Returns the refusal of something that a request has more than once. */
   static <T> ServiceResult<T> twice() {
-    return ServiceResult.refused(ErrorCode.INVALID_REQUEST, "the request has this more than once");
+    return ServiceResult.rejected(ErrorCode.INVALID_REQUEST, "the request has this more than once");
   }
 
   /**
@@ -110,7 +110,7 @@ public final class Administration {
   }
 
   private static Errors errorOfField(ServiceError refusal) {
-    return refusal.facts().stream()
+    return refusal.attributes().stream()
         .filter(ErrorDetail.Field.class::isInstance)
         .map(fact -> ((ErrorDetail.Field) fact).name())
         .findAny()

@@ -51,7 +51,7 @@ final class CreatePartitions implements Handler<CreatePartitionsRequestData> {
         System.nanoTime() > deadlineNanos
             ? Administration.timedOut()
             : Administration.operable(call, topic.name()).then(name -> alter(call, topic));
-    return made instanceof ServiceResult.Refused<Done>(ServiceError refusal)
+    return made instanceof ServiceResult.Rejected<Done>(ServiceError refusal)
         ? result
             .setErrorCode(Administration.errorOf(refusal).code())
             .setErrorMessage(refusal.detail())

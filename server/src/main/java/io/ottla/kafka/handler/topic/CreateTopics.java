@@ -66,7 +66,7 @@ final class CreateTopics implements Handler<CreateTopicsRequestData> {
       ServiceResult<CreatableTopicResult> made, CreatableTopic topic) {
     return switch (made) {
       case ServiceResult.Ok<CreatableTopicResult>(CreatableTopicResult result) -> result;
-      case ServiceResult.Refused<CreatableTopicResult>(ServiceError refusal) ->
+      case ServiceResult.Rejected<CreatableTopicResult>(ServiceError refusal) ->
           refused(topic, Administration.errorOf(refusal), refusal.detail());
     };
   }

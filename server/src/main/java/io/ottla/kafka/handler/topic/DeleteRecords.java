@@ -61,7 +61,7 @@ final class DeleteRecords implements Handler<DeleteRecordsRequestData> {
     return switch (trimmed) {
       case ServiceResult.Ok<List<Trimmed>>(List<Trimmed> one) ->
           result.setLowWatermark(one.getFirst().startOffset());
-      case ServiceResult.Refused<List<Trimmed>>(ServiceError refusal) ->
+      case ServiceResult.Rejected<List<Trimmed>>(ServiceError refusal) ->
           result.setLowWatermark(NONE).setErrorCode(ErrorCodes.of(refusal.code()).code());
     };
   }

@@ -73,7 +73,7 @@ final class DeleteTopics implements Handler<DeleteTopicsRequestData> {
   /** Adds the refusal to a result, if it is one. */
   private static DeletableTopicResult refused(
       DeletableTopicResult result, ServiceResult<Done> answer) {
-    return answer instanceof ServiceResult.Refused<Done>(ServiceError refusal)
+    return answer instanceof ServiceResult.Rejected<Done>(ServiceError refusal)
         ? result
             .setErrorCode(Administration.errorOf(refusal).code())
             .setErrorMessage(refusal.detail())

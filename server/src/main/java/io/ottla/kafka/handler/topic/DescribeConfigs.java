@@ -54,7 +54,7 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
                 case ServiceResult.Ok<List<DescribeConfigsResourceResult>>(
                         List<DescribeConfigsResourceResult> settings) ->
                     result.setConfigs(chosen(settings, resource.configurationKeys()));
-                case ServiceResult.Refused<List<DescribeConfigsResourceResult>>(
+                case ServiceResult.Rejected<List<DescribeConfigsResourceResult>>(
                         ServiceError refusal) ->
                     result
                         .setErrorCode(errorOf(resource, refusal).code())
@@ -91,7 +91,7 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
     }
     return WITHOUT_SETTINGS.contains(resource.resourceType())
         ? ServiceResult.ok(List.of())
-        : ServiceResult.refused(ErrorCode.INVALID_REQUEST, "there are no resources of this type");
+        : ServiceResult.rejected(ErrorCode.INVALID_REQUEST, "there are no resources of this type");
   }
 
   private static ServiceResult<List<DescribeConfigsResourceResult>> ofTopic(
@@ -140,7 +140,7 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
       Call<DescribeConfigsRequestData> call, String name) {
     int brokerId = call.seat().brokerId();
     if (!name.isEmpty() && !name.equals(Integer.toString(brokerId))) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ErrorCode.INVALID_REQUEST, "this is broker %d: ask the other one".formatted(brokerId));
     }
     return Administration.cluster(call)

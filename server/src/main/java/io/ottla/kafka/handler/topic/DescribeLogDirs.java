@@ -33,7 +33,7 @@ final class DescribeLogDirs implements Handler<DescribeLogDirsRequestData> {
             switch (described) {
               case ServiceResult.Ok<DescribeLogDirsResult>(DescribeLogDirsResult directory) ->
                   new DescribeLogDirsResponseData().setResults(List.of(directory));
-              case ServiceResult.Refused<DescribeLogDirsResult>(ServiceError refusal) ->
+              case ServiceResult.Rejected<DescribeLogDirsResult>(ServiceError refusal) ->
                   new DescribeLogDirsResponseData()
                       .setErrorCode(Administration.errorOf(refusal).code());
             }));

@@ -66,8 +66,8 @@ final class GroupSettings {
     try {
       var _ = changed(USUAL, asked);
     } catch (IllegalArgumentException | DateTimeParseException | ArithmeticException e) {
-      return ServiceResult.refused(
-          ServiceError.invalid("settings", ServiceError.repeated(e.getMessage())));
+      return ServiceResult.rejected(
+          ServiceError.invalid("settings", ServiceError.abbreviate(e.getMessage())));
     }
     Queues queues = call.useCases().queues(call.rights(), Action.OPERATE);
     return isTrial

@@ -66,7 +66,7 @@ final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRe
         return Administration.twice();
       }
       if (setting.configOperation() == DELETE
-          && TopicSettings.find(setting.name()) instanceof ServiceResult.Refused) {
+          && TopicSettings.find(setting.name()) instanceof ServiceResult.Rejected) {
         continue; // no topic has it. MirrorMaker deletes all that its source has not chosen
       }
       config = config.then(before -> applySetting(setting, before, cluster));
@@ -89,14 +89,14 @@ final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRe
     }
     String given = asked.value();
     if (given == null || operation < SET || operation > SUBTRACT) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ErrorCode.INVALID_REQUEST, "setting " + known.name() + " needs a value, and a change");
     }
     if (operation == SET) {
       return known.set(before, given);
     }
     if (known.type() != SettingType.LIST) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           TopicSetting.bad(known.name(), "is no list, to which values can be added"));
     }
     String present = known.value().apply(new Shown(before, cluster.replicationFactor()));

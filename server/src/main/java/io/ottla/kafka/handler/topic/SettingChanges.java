@@ -61,7 +61,7 @@ final class SettingChanges {
   static <T> ResourceOutcome outcome(ServiceResult<T> done) {
     return switch (done) {
       case ServiceResult.Ok<T> _ -> DONE;
-      case ServiceResult.Refused<T>(ServiceError refusal) ->
+      case ServiceResult.Rejected<T>(ServiceError refusal) ->
           new ResourceOutcome(Administration.errorOf(refusal), refusal.detail());
     };
   }

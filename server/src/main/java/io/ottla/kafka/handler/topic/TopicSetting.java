@@ -38,7 +38,7 @@ record TopicSetting(
     String given = value.strip();
     return type.accepts(given)
         ? change.apply(before, given)
-        : ServiceResult.refused(bad(name, "must be " + type.form()));
+        : ServiceResult.rejected(bad(name, "must be " + type.form()));
   }
 
   /** Returns the refusal of a value, with the rule that it breaks. */

@@ -154,9 +154,9 @@ final class TopicSettings {
   static ServiceResult<TopicSetting> find(String name) {
     TopicSetting setting = BY_NAME.get(name);
     return setting == null
-        ? ServiceResult.refused(
+        ? ServiceResult.rejected(
             ServiceError.invalid(
-                "config", ServiceError.repeated(name) + " is no setting of topics"))
+                "config", ServiceError.abbreviate(name) + " is no setting of topics"))
         : ServiceResult.ok(setting);
   }
 
@@ -171,7 +171,7 @@ final class TopicSettings {
         (before, given) ->
             given.equalsIgnoreCase(value)
                 ? ServiceResult.ok(before)
-                : ServiceResult.refused(TopicSetting.bad(name, "can only be " + value));
+                : ServiceResult.rejected(TopicSetting.bad(name, "can only be " + value));
     return new TopicSetting(name, type, constant(value), check, false, "Always " + value + ".");
   }
 
@@ -198,7 +198,7 @@ final class TopicSettings {
     int asked = Integer.parseInt(value);
     return asked >= 1 && asked <= 2
         ? ServiceResult.ok(before)
-        : ServiceResult.refused(
+        : ServiceResult.rejected(
             TopicSetting.bad(
                 "min.insync.replicas",
                 "can be 1 or 2, as events are answered once a majority of the replicas has them"));
@@ -207,7 +207,7 @@ final class TopicSettings {
   private static ServiceResult<TopicConfig> checkTombstones(TopicConfig before, String value) {
     return Long.parseLong(value) <= TOMBSTONES_MS
         ? ServiceResult.ok(before)
-        : ServiceResult.refused(
+        : ServiceResult.rejected(
             TopicSetting.bad("delete.retention.ms", "can be at most " + TOMBSTONES_MS));
   }
 
@@ -218,7 +218,7 @@ final class TopicSettings {
         return ServiceResult.ok(before.withCleanupPolicy(policy));
       }
     }
-    return ServiceResult.refused(
+    return ServiceResult.rejected(
         TopicSetting.bad("cleanup.policy", "must be delete, compact, or compact,delete"));
   }
 
@@ -228,7 +228,7 @@ final class TopicSettings {
       case LOG_APPEND_TIME ->
           ServiceResult.ok(before.withTimestampType(TimestampType.LOG_APPEND_TIME));
       default ->
-          ServiceResult.refused(
+          ServiceResult.rejected(
               TopicSetting.bad("message.timestamp.type", "must be CreateTime or LogAppendTime"));
     };
   }
@@ -247,7 +247,7 @@ final class TopicSettings {
     }
     String known =
         Arrays.stream(Compression.values()).map(TopicSettings::textOf).collect(joining(", "));
-    return ServiceResult.refused(
+    return ServiceResult.rejected(
         TopicSetting.bad("compression.type", "must be " + known + " or " + PRODUCER));
   }
 
@@ -255,7 +255,7 @@ final class TopicSettings {
     int bytes = Integer.parseInt(value);
     return bytes >= 1 && bytes <= TopicConfig.MAX_MAX_RECORD_BYTES
         ? ServiceResult.ok(before.withMaxRecordBytes(bytes))
-        : ServiceResult.refused(
+        : ServiceResult.rejected(
             TopicSetting.bad(
                 "max.message.bytes",
                 "must be 1 to %d, as an event has to fit into one entry of the replicated journal"
@@ -275,7 +275,7 @@ final class TopicSettings {
   private static ServiceResult<TopicConfig> withRetentionMs(TopicConfig before, String value) {
     long ms = Long.parseLong(value);
     if (ms < -1) {
-      return ServiceResult.refused(TopicSetting.bad("retention.ms", "must be at least -1"));
+      return ServiceResult.rejected(TopicSetting.bad("retention.ms", "must be at least -1"));
     }
     double hours = Math.max(1, ms) / TopicConfig.MS_PER_HOUR;
     return ServiceResult.ok(
@@ -287,7 +287,7 @@ final class TopicSettings {
     int bytes = Integer.parseInt(value);
     return bytes >= TopicConfig.MIN_SEGMENT_BYTES && bytes <= TopicConfig.MAX_SEGMENT_BYTES
         ? ServiceResult.ok(before.withSegmentBytes(bytes))
-        : ServiceResult.refused(
+        : ServiceResult.rejected(
             TopicSetting.bad(
                 "segment.bytes",
                 "must be %d to %d"

@@ -67,7 +67,7 @@ public final class TransactionApis {
         switch (found) {
           case ServiceResult.Ok<Topic>(Topic known) when known.hasPartition(partition) ->
               groups.add(known.groupOfPartition().get(partition));
-          case ServiceResult.Refused<Topic>(ServiceError refusal)
+          case ServiceResult.Rejected<Topic>(ServiceError refusal)
               when !refusal.code().retriable() ->
               result.setPartitionErrorCode(ErrorCodes.of(refusal.code()).code());
           default -> result.setPartitionErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());

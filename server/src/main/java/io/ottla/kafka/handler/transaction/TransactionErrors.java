@@ -21,7 +21,7 @@ public final class TransactionErrors {
       ListenerBroker seat, String id, Supplier<ServiceResult<Ruled>> step) {
     return seat.leads(GroupCoordinators.dataGroupOf(id, seat.cluster().coordinators()))
         ? step.get()
-        : ServiceResult.refused(ErrorCode.NO_LEADER, "another broker coordinates the id");
+        : ServiceResult.rejected(ErrorCode.NO_LEADER, "another broker coordinates the id");
   }
 
   /**
@@ -35,7 +35,7 @@ public final class TransactionErrors {
           ruled.verdict() == TransactionResult.FENCED && knowsFenced
               ? Errors.PRODUCER_FENCED
               : of(ruled.verdict());
-      case ServiceResult.Refused<Ruled>(ServiceError refusal) ->
+      case ServiceResult.Rejected<Ruled>(ServiceError refusal) ->
           of(
               refusal,
               refusal.code() == ErrorCode.NO_LEADER
@@ -52,7 +52,7 @@ public final class TransactionErrors {
   public static Errors ofWrite(ServiceResult<WriteLeave> answer, Errors passing) {
     return switch (answer) {
       case ServiceResult.Ok<WriteLeave>(WriteLeave leave) -> of(leave.verdict());
-      case ServiceResult.Refused<WriteLeave>(ServiceError refusal) -> of(refusal, passing);
+      case ServiceResult.Rejected<WriteLeave>(ServiceError refusal) -> of(refusal, passing);
     };
   }
 

@@ -41,7 +41,7 @@ final class BackupBoundary {
     for (int group : groups) {
       Optional<ServiceError> refusal = settle(cluster, cluster.dataGroup(group));
       if (refusal.isPresent()) {
-        return ServiceResult.refused(refusal.get());
+        return ServiceResult.rejected(refusal.get());
       }
     }
     List<BackupHeader.BackedUpTopic> described = new ArrayList<>();
@@ -53,8 +53,8 @@ final class BackupBoundary {
             LeaderRetry.in(cluster, () -> range(cluster, topic, number));
         switch (range) {
           case ServiceResult.Ok<BackedUpRange>(BackedUpRange found) -> ranges.add(found);
-          case ServiceResult.Refused<BackedUpRange>(ServiceError refusal) -> {
-            return ServiceResult.refused(refusal);
+          case ServiceResult.Rejected<BackedUpRange>(ServiceError refusal) -> {
+            return ServiceResult.rejected(refusal);
           }
         }
       }
@@ -81,8 +81,8 @@ final class BackupBoundary {
             () ->
                 group.accumulator().submitAndAwait(List.of()).equals(CommandResult.DONE)
                     ? ServiceResult.ok(CommandResult.DONE)
-                    : ServiceResult.refused(noLeader(group)));
-    return settled instanceof ServiceResult.Refused<?>(ServiceError refusal)
+                    : ServiceResult.rejected(noLeader(group)));
+    return settled instanceof ServiceResult.Rejected<?>(ServiceError refusal)
         ? Optional.of(refusal)
         : Optional.empty();
   }
@@ -101,7 +101,7 @@ final class BackupBoundary {
             .map(range -> new BackedUpRange(range.startOffset(), range.endOffset()));
     return found.isPresent() || (leader.isPresent() && cluster.provesGroup(group, topic, partition))
         ? ServiceResult.ok(found.orElse(new BackedUpRange(0, 0)))
-        : ServiceResult.refused(noLeader(group));
+        : ServiceResult.rejected(noLeader(group));
   }
 
   private static BackupHeader.BackedUpTopic describe(Topic topic, List<BackedUpRange> ranges) {

@@ -49,7 +49,7 @@ public final class BackupCluster {
    */
   public ServiceResult<ClusterBackup> open(BackupRequest request) throws InterruptedException {
     if (!running.compareAndSet(false, true)) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ErrorCode.BACKUP_RUNNING, "a backup is running already, and there is one at a time");
     }
     boolean isOpen = false;
@@ -57,8 +57,8 @@ public final class BackupCluster {
       ServiceResult<ClusterBackup> opened =
           switch (deployment.readyCluster(Optional.of(request.cluster()))) {
             case ServiceResult.Ok<Cluster>(Cluster cluster) -> open(cluster, request);
-            case ServiceResult.Refused<Cluster>(ServiceError refusal) ->
-                ServiceResult.refused(refusal);
+            case ServiceResult.Rejected<Cluster>(ServiceError refusal) ->
+                ServiceResult.rejected(refusal);
           };
       isOpen = opened instanceof ServiceResult.Ok<ClusterBackup>;
       return opened;
@@ -76,8 +76,8 @@ public final class BackupCluster {
       return switch (pause.begin().then(_ -> LeaderRetry.in(cluster, () -> namedGroups(cluster)))) {
         case ServiceResult.Ok<List<Group>>(List<Group> groups) ->
             open(cluster, groups, request, pause);
-        case ServiceResult.Refused<List<Group>>(ServiceError refusal) ->
-            ServiceResult.refused(refusal);
+        case ServiceResult.Rejected<List<Group>>(ServiceError refusal) ->
+            ServiceResult.rejected(refusal);
       };
     }
   }
@@ -87,7 +87,7 @@ public final class BackupCluster {
     for (DataGroup dataGroup : cluster.dataGroups()) {
       Optional<GroupTable> led = dataGroup.ask(new LeaderQuery.ConsumerGroups());
       if (led.isEmpty()) {
-        return ServiceResult.refused(
+        return ServiceResult.rejected(
             CoordinatorErrors.noLeader("data group " + dataGroup.number()));
       }
       led.get().groups().stream().filter(one -> !one.isOfOneAlone()).forEach(named::add);
@@ -99,7 +99,7 @@ public final class BackupCluster {
       Cluster cluster, List<Group> groups, BackupRequest request, CommitPause pause)
       throws InterruptedException {
     if (!cluster.provesView()) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ServiceError.of(
                   ErrorCode.NOT_READY,
                   "cluster " + cluster.name() + " cannot say yet which topics it has")
@@ -112,15 +112,15 @@ public final class BackupCluster {
     for (String name : request.topics()) {
       Optional<Topic> topic = cluster.view().topic(name);
       if (topic.isEmpty()) {
-        return ServiceResult.refused(
+        return ServiceResult.rejected(
             ServiceError.of(
                     ErrorCode.TOPIC_NOT_FOUND,
                     "cluster %s has no topic %s"
-                        .formatted(cluster.name(), ServiceError.repeated(name)))
+                        .formatted(cluster.name(), ServiceError.abbreviate(name)))
                 .inField("topics"));
       }
       if (topic.get().internal()) {
-        return ServiceResult.refused(
+        return ServiceResult.rejected(
             ServiceError.of(
                     ErrorCode.INTERNAL_TOPIC,
                     "topics whose names start with __ are not backed up by themselves: committed"

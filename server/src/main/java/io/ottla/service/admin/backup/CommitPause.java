@@ -98,7 +98,7 @@ final class CommitPause implements AutoCloseable {
                 cluster.dataGroup(reports.size() + 1).ask(new ReportTransactions(true));
             if (report.filter(isAwaited).isEmpty()) {
               return report.isEmpty()
-                  ? ServiceResult.refused(
+                  ? ServiceResult.rejected(
                       CoordinatorErrors.noLeader("data group " + (reports.size() + 1)))
                   : notNow();
             }
@@ -109,7 +109,7 @@ final class CommitPause implements AutoCloseable {
   }
 
   private static <T> ServiceResult<T> notNow() {
-    return ServiceResult.refused(
+    return ServiceResult.rejected(
         ServiceError.of(
                 ErrorCode.NO_LEADER, "the cluster's transactions did not come to rest in time")
             .retrySoon());

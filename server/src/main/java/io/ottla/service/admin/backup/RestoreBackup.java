@@ -79,16 +79,16 @@ public final class RestoreBackup {
   public ServiceResult<Restored> restore(RestoreRequest request, InputStream in)
       throws IOException {
     if (!running.compareAndSet(false, true)) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ErrorCode.BACKUP_RUNNING, "a restore is running already, and there is one at a time");
     }
     try (RestoreJob restoration = new RestoreJob(deployment, coordinators, request)) {
       BackupManifest manifest = BackupReader.read(in, restoration);
       return ServiceResult.ok(restoration.publish(manifest));
     } catch (RestoreRejectedException e) {
-      return ServiceResult.refused(e.refusal());
+      return ServiceResult.rejected(e.refusal());
     } catch (DamagedBackupException e) {
-      return ServiceResult.refused(ErrorCode.DAMAGED_BACKUP, String.valueOf(e.getMessage()));
+      return ServiceResult.rejected(ErrorCode.DAMAGED_BACKUP, String.valueOf(e.getMessage()));
     } finally {
       running.set(false);
     }

@@ -97,7 +97,7 @@ final class RestoreCommits {
   private static void await(CompletableFuture<ServiceResult<?>> commit)
       throws RestoreRejectedException {
     try {
-      if (commit.join() instanceof ServiceResult.Refused<?>(ServiceError refusal)) {
+      if (commit.join() instanceof ServiceResult.Rejected<?>(ServiceError refusal)) {
         throw new RestoreRejectedException(refusal);
       }
     } catch (CompletionException e) {

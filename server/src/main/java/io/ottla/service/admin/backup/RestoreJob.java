@@ -133,7 +133,7 @@ final class RestoreJob implements BackupContent, AutoCloseable {
         }
         return cluster;
       }
-      case ServiceResult.Refused<Cluster>(ServiceError refusal) -> {
+      case ServiceResult.Rejected<Cluster>(ServiceError refusal) -> {
         if (refusal.code() != ErrorCode.CLUSTER_NOT_FOUND) {
           throw new RestoreRejectedException(refusal);
         }
@@ -173,7 +173,7 @@ final class RestoreJob implements BackupContent, AutoCloseable {
   private static <T> T value(ServiceResult<T> answer) throws RestoreRejectedException {
     return switch (answer) {
       case ServiceResult.Ok<T>(T value) -> value;
-      case ServiceResult.Refused<T>(ServiceError refusal) ->
+      case ServiceResult.Rejected<T>(ServiceError refusal) ->
           throw new RestoreRejectedException(refusal);
     };
   }
@@ -317,7 +317,7 @@ final class RestoreJob implements BackupContent, AutoCloseable {
       ServiceResult<MetadataResult> answer =
           cluster.submit(new MetadataCommand.FinishRestore(ids), TIMEOUT);
       ClusterView view = cluster.view();
-      if (answer instanceof ServiceResult.Refused<?> && view.restoring(ids.getFirst()).isEmpty()) {
+      if (answer instanceof ServiceResult.Rejected<?> && view.restoring(ids.getFirst()).isEmpty()) {
         return ids.stream().anyMatch(id -> view.topic(id).isPresent())
             ? new MetadataResult.TopicsRestored()
             : new MetadataResult.RestoreAbandoned();

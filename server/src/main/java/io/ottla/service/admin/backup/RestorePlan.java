@@ -51,7 +51,7 @@ record RestorePlan(List<Optional<Topic>> topics) {
     if (!wanted.isEmpty()) {
       throw refused(
           ErrorCode.TOPIC_NOT_FOUND,
-          "the backup has no topic " + ServiceError.repeated(wanted.iterator().next()),
+          "the backup has no topic " + ServiceError.abbreviate(wanted.iterator().next()),
           "topics");
     }
     int chosen = request.topics().isEmpty() ? heading.topics().size() : request.topics().size();
@@ -105,7 +105,7 @@ record RestorePlan(List<Optional<Topic>> topics) {
     if (!Names.isTopicName(name) || Names.isInternal(name)) {
       throw refused(
           ErrorCode.INVALID_REQUEST,
-          "a topic cannot have the name " + ServiceError.repeated(name),
+          "a topic cannot have the name " + ServiceError.abbreviate(name),
           "as");
     }
     TopicConfig config =
@@ -140,7 +140,7 @@ record RestorePlan(List<Optional<Topic>> topics) {
             () ->
                 refused(
                     ErrorCode.DAMAGED_BACKUP,
-                    "the backup has an unknown setting: " + ServiceError.repeated(wanted),
+                    "the backup has an unknown setting: " + ServiceError.abbreviate(wanted),
                     "topics"));
   }
 

@@ -50,14 +50,14 @@ public final class CheckCluster {
     long deadlineNanos = System.nanoTime() + request.limit().toNanos();
     if (cluster.view().topics().isEmpty()) {
       // A cluster has at least its internal topics.
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ErrorCode.NO_LEADER, "cluster " + cluster.name() + " has no leader yet");
     }
     List<Topic> topics = topics(cluster, request.topic());
     if (topics.isEmpty() && request.topic().isPresent()) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ErrorCode.TOPIC_NOT_FOUND,
-          "there is no topic " + ServiceError.repeated(request.topic().get()));
+          "there is no topic " + ServiceError.abbreviate(request.topic().get()));
     }
     List<PartitionCheck> checked = new ArrayList<>();
     for (Topic topic : topics) {

@@ -85,7 +85,7 @@ public final class CoordinatedGroups {
   public ServiceResult<CoordinatedGroup> describe(ServingCluster cluster, String name) {
     Optional<ServiceError> forbidden = described.permit().refusalOfGroup(cluster.name(), name);
     if (forbidden.isPresent()) {
-      return ServiceResult.refused(forbidden.get());
+      return ServiceResult.rejected(forbidden.get());
     }
     CoordinatorRuntime runner = coordinators.of(cluster, name);
     return runner
@@ -96,8 +96,9 @@ public final class CoordinatedGroups {
                   runner.groups().flatMap(view -> view.group(name)).orElse(Group.empty(name));
               CoordinatedGroup group = of(shown(cluster, recorded), granted.value());
               return group.isAbsent()
-                  ? ServiceResult.refused(
-                      ErrorCode.GROUP_NOT_FOUND, "there is no group " + ServiceError.repeated(name))
+                  ? ServiceResult.rejected(
+                      ErrorCode.GROUP_NOT_FOUND,
+                      "there is no group " + ServiceError.abbreviate(name))
                   : ServiceResult.ok(group);
             });
   }
@@ -114,7 +115,7 @@ public final class CoordinatedGroups {
   public ServiceResult<Done> delete(ServingCluster cluster, String name) {
     Optional<ServiceError> forbidden = operated.permit().refusalOfGroup(cluster.name(), name);
     return forbidden.isPresent()
-        ? ServiceResult.refused(forbidden.get())
+        ? ServiceResult.rejected(forbidden.get())
         : delete.delete(Optional.of(cluster.name()), name);
   }
 }

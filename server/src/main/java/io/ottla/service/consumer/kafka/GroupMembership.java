@@ -63,7 +63,7 @@ public final class GroupMembership {
         request.protocols().stream().flatMap(protocol -> protocol.topics().stream()).toList();
     Optional<ServiceError> refusal = refusalToRead(cluster, request.group(), topics);
     return refusal.isPresent()
-        ? ServiceResult.refused(refusal.get())
+        ? ServiceResult.rejected(refusal.get())
         : decide(
             cluster,
             request,
@@ -80,7 +80,7 @@ public final class GroupMembership {
       ServingCluster cluster, ClassicRequest.Sync request) throws InterruptedException {
     Optional<ServiceError> forbidden = forbidden(cluster, request);
     return forbidden.isPresent()
-        ? ServiceResult.refused(forbidden.get())
+        ? ServiceResult.rejected(forbidden.get())
         : decide(
             cluster,
             request,
@@ -100,7 +100,7 @@ public final class GroupMembership {
     Optional<ServiceError> refusal =
         refusalToRead(cluster, request.group(), request.topics().orElse(List.of()));
     if (refusal.isPresent()) {
-      return ServiceResult.refused(refusal.get());
+      return ServiceResult.rejected(refusal.get());
     }
     CoordinatorRuntime runner = coordinators.of(cluster, request.group());
     return withMatches(cluster, runner, request)
@@ -146,7 +146,7 @@ public final class GroupMembership {
       Function<DecisionContext, Decision<ClassicReply<T>>> decide) {
     Optional<ServiceError> forbidden = forbidden(cluster, request);
     return forbidden.isPresent()
-        ? ServiceResult.refused(forbidden.get())
+        ? ServiceResult.rejected(forbidden.get())
         : coordinators
             .of(cluster, request.group())
             .decide(decide)
@@ -175,8 +175,8 @@ public final class GroupMembership {
       throws InterruptedException {
     CoordinatorRuntime runner = coordinators.of(cluster, request.group());
     return switch (runner.decide(begin)) {
-      case ServiceResult.Refused<GrantedValue<ClassicReply<T>>>(ServiceError refusal) ->
-          ServiceResult.refused(refusal);
+      case ServiceResult.Rejected<GrantedValue<ClassicReply<T>>>(ServiceError refusal) ->
+          ServiceResult.rejected(refusal);
       case ServiceResult.Ok<GrantedValue<ClassicReply<T>>>(GrantedValue<ClassicReply<T>> granted) ->
           granted.value() instanceof Waiting<T>(Ticket ticket, long _)
               ? await(cluster, runner, granted, ticket, ask)

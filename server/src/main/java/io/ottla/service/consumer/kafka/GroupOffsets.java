@@ -140,7 +140,7 @@ public final class GroupOffsets {
     }
     var held = new HeldOffsets(commit.group(), new TreeSet<>(commit.offsets().keySet()), entry);
     if (!group.submit(new HoldOffsets(producer, number, held)).equals(CommandResult.DONE)) {
-      return ServiceResult.refused(ErrorCode.NOT_READY, "the offsets are not held yet");
+      return ServiceResult.rejected(ErrorCode.NOT_READY, "the offsets are not held yet");
     }
     return mayCommit(runner, commit);
   }
@@ -193,7 +193,7 @@ public final class GroupOffsets {
       Function<ClassicRequest.Commit, ServiceResult<ClassicReply<Acknowledged>>> decide) {
     Optional<ServiceError> refusal = refusal(cluster, request.group());
     if (refusal.isPresent()) {
-      return ServiceResult.refused(refusal.get());
+      return ServiceResult.rejected(refusal.get());
     }
     long nowMs = cluster.clock().millis();
     List<Optional<ErrorCode>> refusals = new ArrayList<>();
@@ -206,9 +206,9 @@ public final class GroupOffsets {
           TopicPartition partition = new TopicPartition(topic.id(), commit.partition().partition());
           offsets.put(partition, stored(bounds, partition, commit, nowMs));
         }
-        case ServiceResult.Refused<Topic>(ServiceError why) -> {
+        case ServiceResult.Rejected<Topic>(ServiceError why) -> {
           if (why.code() == ErrorCode.NOT_READY) {
-            return ServiceResult.refused(why);
+            return ServiceResult.rejected(why);
           }
           refusals.add(Optional.of(why.code()));
         }
@@ -243,17 +243,17 @@ public final class GroupOffsets {
   private ServiceResult<Topic> check(ServingCluster cluster, String group, KafkaCommit commit) {
     CommittedPartition partition = commit.partition();
     if (!directory.permit().coversTopicIn(cluster.name(), partition.topic(), group)) {
-      return ServiceResult.refused(ErrorCode.FORBIDDEN, "no right to the topic");
+      return ServiceResult.rejected(ErrorCode.FORBIDDEN, "no right to the topic");
     }
     int metadataBytes = commit.metadata().getBytes(StandardCharsets.UTF_8).length;
     if (metadataBytes > PartitionOffset.MAX_METADATA_BYTES) {
-      return ServiceResult.refused(ErrorCode.INVALID_REQUEST, "the metadata is too long");
+      return ServiceResult.rejected(ErrorCode.INVALID_REQUEST, "the metadata is too long");
     }
     return ConsumerLookup.topic(cluster, partition.topic())
         .then(
             topic ->
                 ConsumerLookup.outOfRange(topic, partition.partition())
-                    .<ServiceResult<Topic>>map(ServiceResult::refused)
+                    .<ServiceResult<Topic>>map(ServiceResult::rejected)
                     .orElseGet(() -> ServiceResult.ok(topic)));
   }
 
@@ -262,14 +262,14 @@ public final class GroupOffsets {
       ServingCluster cluster, String group) {
     Optional<ServiceError> forbidden = described.permit().refusalOfGroup(cluster.name(), group);
     if (forbidden.isPresent()) {
-      return ServiceResult.refused(forbidden.get());
+      return ServiceResult.rejected(forbidden.get());
     }
     return LeaderRetry.in(
         cluster,
         () -> {
           Optional<GroupView> groups = coordinators.of(cluster, group).groups();
           return groups.isEmpty()
-              ? ServiceResult.refused(CoordinatorErrors.noCoordinator(cluster, group))
+              ? ServiceResult.rejected(CoordinatorErrors.noCoordinator(cluster, group))
               : ServiceResult.ok(
                   named(cluster, groups.get().group(group).orElse(Group.empty(group))));
         });
@@ -308,7 +308,7 @@ public final class GroupOffsets {
       ServingCluster cluster, String group, List<CommittedPartition> partitions) {
     Optional<ServiceError> forbidden = directory.permit().refusalOfGroup(cluster.name(), group);
     if (forbidden.isPresent()) {
-      return ServiceResult.refused(forbidden.get());
+      return ServiceResult.rejected(forbidden.get());
     }
     Map<CommittedPartition, ErrorCode> refused = new HashMap<>();
     SortedMap<TopicPartition, String> found = new TreeMap<>();
@@ -320,7 +320,7 @@ public final class GroupOffsets {
           found.put(id, topic.name());
           names.put(id, partition);
         }
-        case ServiceResult.Refused<Topic>(ServiceError why) -> refused.put(partition, why.code());
+        case ServiceResult.Rejected<Topic>(ServiceError why) -> refused.put(partition, why.code());
       }
     }
     return coordinators

@@ -103,6 +103,6 @@ public final class TopicPatterns {
   }
 
   private static ServiceResult<Pattern> refused(String detail) {
-    return ServiceResult.refused(ServiceError.invalid(FIELD, detail));
+    return ServiceResult.rejected(ServiceError.invalid(FIELD, detail));
   }
 }

@@ -126,7 +126,7 @@ public final class CommitOffsets {
   private ServiceResult<PlannedCommit> planCursor(FoundConsumer found, String text) {
     Optional<Cursor> cursor = Cursor.decode(text);
     if (cursor.isEmpty()) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ServiceError.invalid("cursor", "the cursor is not one that an answer gave"));
     }
     var commit =
@@ -170,7 +170,7 @@ public final class CommitOffsets {
     }
     Optional<GroupView> groups = runner.groups();
     if (groups.isEmpty()) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           CoordinatorErrors.noCoordinator(found.cluster(), found.consumer().group()));
     }
     List<String> subscribed =
@@ -182,7 +182,7 @@ public final class CommitOffsets {
             .orElse(List.of());
     return subscribed.size() == 1
         ? found.topic(subscribed.getFirst())
-        : ServiceResult.refused(
+        : ServiceResult.rejected(
             ServiceError.invalid(
                 "topic", "topic is required: the consumer does not have exactly one"));
   }
@@ -197,8 +197,8 @@ public final class CommitOffsets {
     for (int i = 0; i < offsets.size(); i++) {
       PartitionOffset offset = offsets.get(i);
       switch (topics.apply(offset.topic())) {
-        case ServiceResult.Refused<Topic>(ServiceError refusal) -> {
-          return ServiceResult.refused(refusal.atIndex(i));
+        case ServiceResult.Rejected<Topic>(ServiceError refusal) -> {
+          return ServiceResult.rejected(refusal.atIndex(i));
         }
         case ServiceResult.Ok<Topic>(Topic topic) -> {
           Optional<ServiceError> refusal = check(topic, offset);
@@ -212,7 +212,7 @@ public final class CommitOffsets {
                         "partition", "partition " + offset.partition() + " is named twice"));
           }
           if (refusal.isPresent()) {
-            return ServiceResult.refused(refusal.get().atIndex(i));
+            return ServiceResult.rejected(refusal.get().atIndex(i));
           }
         }
       }

@@ -120,7 +120,7 @@ public final class DescribeOffsets {
       ServingCluster cluster, String name, Function<Group, Set<TopicPartition>> wanted) {
     Optional<ServiceError> forbidden = directory.permit().refusalOfGroup(cluster.name(), name);
     return forbidden.isPresent()
-        ? ServiceResult.refused(forbidden.get())
+        ? ServiceResult.rejected(forbidden.get())
         : LeaderRetry.in(
             cluster,
             () ->
@@ -136,17 +136,17 @@ public final class DescribeOffsets {
       Function<Group, Set<TopicPartition>> wanted) {
     Optional<GroupPositions> seen = runner.read(name, wanted);
     if (seen.isEmpty()) {
-      return ServiceResult.refused(CoordinatorErrors.noCoordinator(cluster, name));
+      return ServiceResult.rejected(CoordinatorErrors.noCoordinator(cluster, name));
     }
     return seen.get().group().isEmpty()
-        ? ServiceResult.refused(noGroup(cluster, name))
+        ? ServiceResult.rejected(noGroup(cluster, name))
         : ServiceResult.ok(seen.get());
   }
 
   public static ServiceError noGroup(ServingCluster cluster, String name) {
     return ServiceError.of(
         ErrorCode.GROUP_NOT_FOUND,
-        "there is no group " + ServiceError.repeated(name) + " in cluster " + cluster.name());
+        "there is no group " + ServiceError.abbreviate(name) + " in cluster " + cluster.name());
   }
 
   /** Returns the progress in those of the partitions that the permit covers in the group. */
@@ -167,7 +167,7 @@ public final class DescribeOffsets {
       if (range.isEmpty()) {
         ServiceError refusal =
             CoordinatorErrors.noLeader(CoordinatorErrors.name(partition, cluster.view()));
-        return ServiceResult.refused(refusal);
+        return ServiceResult.rejected(refusal);
       }
       Optional<CommittedOffset> committed = seen.group().offset(partition);
       OptionalLong offset =

@@ -44,11 +44,11 @@ final class ResetOffsets {
 
   ServiceResult<CommitResult> reset(CommitRequest.Reset request) {
     if (!Names.isLabel(request.group())) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ServiceError.invalid("group", "group must have 1 to 249 printable characters"));
     }
     if (Group.isOfOneAlone(request.group()) && !hasConsumer(request.group())) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ErrorCode.GROUP_NOT_FOUND,
           "there is no group %s: its consumer is not there".formatted(request.group()));
     }
@@ -61,7 +61,7 @@ final class ResetOffsets {
     Optional<ServiceError> error =
         ConsumerRegistration.queueRefusal(topic.cluster(), request.group());
     if (error.isPresent()) {
-      return ServiceResult.refused(error.get());
+      return ServiceResult.rejected(error.get());
     }
     return LeaderRetry.in(topic.cluster(), () -> targets(topic, request))
         .then(targets -> reset(topic.cluster(), request, targets));
@@ -89,7 +89,7 @@ final class ResetOffsets {
             name ->
                 name.isEmpty() || name.get().equals(found.topic().name())
                     ? ServiceResult.ok(found.topic())
-                    : ServiceResult.refused(
+                    : ServiceResult.rejected(
                         ServiceError.invalid(
                             "topic", "a reset is of one topic: " + request.topic())));
   }
@@ -107,7 +107,7 @@ final class ResetOffsets {
               ? OptionalLong.empty()
               : StartOffsets.find(leader.get(), topic.id(), i, to);
       if (offset.isEmpty()) {
-        return ServiceResult.refused(
+        return ServiceResult.rejected(
             CoordinatorErrors.noLeader(CoordinatorErrors.name(partition, found.cluster().view())));
       }
       targets.put(partition, new Target(topic.name(), offset.getAsLong(), ""));

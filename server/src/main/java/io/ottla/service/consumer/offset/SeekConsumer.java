@@ -73,7 +73,7 @@ public final class SeekConsumer {
       FoundConsumer found, StartFrom to) {
     Optional<GroupView> groups = runner(found).groups();
     if (groups.isEmpty()) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           CoordinatorErrors.noCoordinator(found.cluster(), found.consumer().group()));
     }
     SortedMap<TopicPartition, Target> targets = new TreeMap<>();
@@ -88,7 +88,7 @@ public final class SeekConsumer {
       if (offset.isEmpty()) {
         ServiceError refusal =
             CoordinatorErrors.noLeader(CoordinatorErrors.name(partition, found.cluster().view()));
-        return ServiceResult.refused(refusal);
+        return ServiceResult.rejected(refusal);
       }
       targets.put(partition, new Target(owned.getValue().topic(), offset.getAsLong(), ""));
     }

@@ -116,7 +116,7 @@ public final class MemberPoll implements AutoCloseable {
         .distinct()
         .flatMap(topic -> refusal(found, topic).stream())
         .findAny()
-        .<ServiceResult<GrantedValue<PollPlan>>>map(ServiceResult::refused)
+        .<ServiceResult<GrantedValue<PollPlan>>>map(ServiceResult::rejected)
         .orElseGet(() -> ServiceResult.ok(granted));
   }
 
@@ -369,10 +369,10 @@ public final class MemberPoll implements AutoCloseable {
   public ServiceResult<PollDelivery> deliver() {
     if (abandoned) {
       disconnected(AS_LONG_AS_SESSION);
-      return ServiceResult.refused(ErrorCode.NOT_READY, "nobody waits for the answer");
+      return ServiceResult.rejected(ErrorCode.NOT_READY, "nobody waits for the answer");
     }
     if (pull.refusal().isPresent()) {
-      return ServiceResult.refused(pull.refusal().get());
+      return ServiceResult.rejected(pull.refusal().get());
     }
     PollPlan plan = granted.value();
     PartitionPull given = pull;

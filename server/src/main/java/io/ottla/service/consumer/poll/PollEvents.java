@@ -117,12 +117,12 @@ public final class PollEvents {
       }
       Optional<ServiceError> deleted = poll.hasFound() ? Optional.empty() : poll.nothingLeft();
       if (deleted.isPresent()) {
-        return ServiceResult.refused(deleted.get());
+        return ServiceResult.rejected(deleted.get());
       }
       return poll.deliver().then(given -> ServiceResult.ok(given.result()));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return ServiceResult.refused(ErrorCode.NOT_READY, "the server is stopping");
+      return ServiceResult.rejected(ErrorCode.NOT_READY, "the server is stopping");
     } finally {
       nanos.addSince(startNanos + waitedNanos);
     }

@@ -41,13 +41,13 @@ public final class PollingConsumers {
   public <T> ServiceResult<T> with(PollRequest request, Function<Polling, ServiceResult<T>> use) {
     Optional<Cursor> cursor = request.cursor().flatMap(Cursor::decode);
     if (request.cursor().isPresent() && cursor.isEmpty()) {
-      return ServiceResult.refused(badCursor());
+      return ServiceResult.rejected(badCursor());
     }
     Optional<Long> consumerId = request.consumerId();
     if (consumerId.isEmpty() && cursor.isPresent()) {
       consumerId = consumerOf(cursor.get());
       if (consumerId.isEmpty()) {
-        return ServiceResult.refused(badCursor());
+        return ServiceResult.rejected(badCursor());
       }
     }
     return consumerId.isPresent()
@@ -73,12 +73,12 @@ public final class PollingConsumers {
   private static ServiceResult<FoundConsumer> check(FoundConsumer found, PollRequest request) {
     String group = found.consumer().group();
     if (request.group().isPresent() && !request.group().get().equals(group)) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ServiceError.invalid(
               "group", "consumer %s is in group %s".formatted(found.memberId(), group)));
     }
     if (request.cluster().isPresent() && !request.cluster().get().equals(found.cluster().name())) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ServiceError.invalid(
               "cluster",
               "consumer %s reads from cluster %s"
@@ -92,12 +92,12 @@ public final class PollingConsumers {
   private <T> ServiceResult<T> subscribe(
       PollRequest request, Function<Polling, ServiceResult<T>> use) {
     if (request.topic().isEmpty()) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ServiceError.invalid("topic", "topic is required without consumer_id"));
     }
     Optional<ServiceError> refusal = ConsumerRegistration.groupRefusal(request.group());
     if (refusal.isPresent()) {
-      return ServiceResult.refused(refusal.get());
+      return ServiceResult.rejected(refusal.get());
     }
     return directory
         .topicIn(request.cluster(), request.topic().get(), request.group())

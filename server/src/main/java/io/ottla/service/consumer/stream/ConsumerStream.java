@@ -159,9 +159,9 @@ final class ConsumerStream implements EventStream {
           }
           noteSent();
         }
-        case ServiceResult.Refused<PollDelivery>(ServiceError refusal) -> {
-          if (!refusal.code().retriable() || refusal.isOfOtherNode()) {
-            return ServiceResult.refused(refusal);
+        case ServiceResult.Rejected<PollDelivery>(ServiceError refusal) -> {
+          if (!refusal.code().retriable() || refusal.requiresForwarding()) {
+            return ServiceResult.rejected(refusal);
           }
           if (ended || !left.isPositive()) {
             return ServiceResult.ok(
@@ -191,7 +191,7 @@ final class ConsumerStream implements EventStream {
   private ServiceResult<PollDelivery> step(Duration leftWait) throws InterruptedException {
     PollStatus standing = poll.standing();
     if (standing == PollStatus.SUPERSEDED) {
-      return ServiceResult.refused(
+      return ServiceResult.rejected(
           ErrorCode.POLL_SUPERSEDED, "a newer request of the same consumer has begun");
     }
     if (standing == PollStatus.GONE) {
@@ -199,13 +199,13 @@ final class ConsumerStream implements EventStream {
     }
     Optional<ServiceError> deleted = poll.deletedUnderWay();
     if (deleted.isPresent()) {
-      return ServiceResult.refused(deleted.get());
+      return ServiceResult.rejected(deleted.get());
     }
     boolean letsGo = lettingGo != null && untilLetGo().isZero();
     if (standing != PollStatus.CURRENT || letsGo || poll.hasUnstarted()) {
       Optional<ServiceError> refusal = pollAgain(standing == PollStatus.MOVED);
       if (refusal.isPresent()) {
-        return ServiceResult.refused(refusal.get());
+        return ServiceResult.rejected(refusal.get());
       }
     }
     if (!poll.look() && !ended && leftWait.isPositive() && mayWait()) {
@@ -261,7 +261,7 @@ final class ConsumerStream implements EventStream {
         before.close();
         yield Optional.empty();
       }
-      case ServiceResult.Refused<MemberPoll>(ServiceError refusal) -> Optional.of(refusal);
+      case ServiceResult.Rejected<MemberPoll>(ServiceError refusal) -> Optional.of(refusal);
     };
   }
 

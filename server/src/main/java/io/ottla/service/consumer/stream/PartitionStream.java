@@ -71,9 +71,9 @@ final class PartitionStream implements EventStream {
         case ServiceResult.Ok<FetchResult>(FetchResult result) -> {
           return ServiceResult.ok(part(result));
         }
-        case ServiceResult.Refused<FetchResult>(ServiceError refusal) -> {
+        case ServiceResult.Rejected<FetchResult>(ServiceError refusal) -> {
           if (!refusal.code().retriable()) {
-            return ServiceResult.refused(refusal);
+            return ServiceResult.rejected(refusal);
           }
           if (ended || !left.isPositive()) {
             return ServiceResult.ok(before);

@@ -141,9 +141,9 @@ public final class RecordCollector {
     if (roomBytes < bytes) {
       long missingBytes = bytes - roomBytes;
       stepBytes = Math.min(2 * stepBytes, LARGEST_STEP_BYTES);
-      if (stepBytes > missingBytes && memory.tryTake(stepBytes)) {
+      if (stepBytes > missingBytes && memory.tryReserve(stepBytes)) {
         roomBytes += stepBytes;
-      } else if (empty ? memory.take(missingBytes, PATIENCE) : memory.tryTake(missingBytes)) {
+      } else if (empty ? memory.reserve(missingBytes, PATIENCE) : memory.tryReserve(missingBytes)) {
         roomBytes += missingBytes;
       } else {
         return false;

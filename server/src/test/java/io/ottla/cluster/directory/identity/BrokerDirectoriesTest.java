@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.platform.disk.Disk;
-import io.ottla.platform.disk.ForgetfulDisk;
-import io.ottla.platform.disk.ForgetfulDisk.PowerCutException;
+import io.ottla.platform.disk.SimulatedDisk;
+import io.ottla.platform.disk.SimulatedDisk.PowerFailureException;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.platform.time.GuardedClock.TimeSource;
 import io.ottla.replication.api.GroupSpec;
@@ -28,7 +28,7 @@ class BrokerDirectoriesTest {
   private static final Path DATA = Path.of("/data");
   private static final UUID CLUSTER = new UUID(1, 1);
 
-  private ForgetfulDisk disk = new ForgetfulDisk();
+  private SimulatedDisk disk = new SimulatedDisk();
   private final HandClock time = new HandClock();
   private GuardedClock clock = GuardedClock.start(time, Optional.empty());
 
@@ -317,16 +317,16 @@ class BrokerDirectoriesTest {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     Random random = new Random(seed);
     for (int run = 0; run < 50; run++) {
-      disk = new ForgetfulDisk();
+      disk = new SimulatedDisk();
       created(3);
       for (int cut = 0; cut < 3; cut++) {
-        disk.cutPowerAfter(random.nextInt(120));
+        disk.failPowerAfter(random.nextInt(120));
         try {
           reopened();
-        } catch (PowerCutException e) {
+        } catch (PowerFailureException e) {
           // the next start goes on
         }
-        disk.powerCut(random);
+        disk.powerCycle(random);
       }
 
       BrokerDirectories homes = reopened();
@@ -347,7 +347,7 @@ class BrokerDirectoriesTest {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     Random random = new Random(seed);
     for (int run = 0; run < 50; run++) {
-      disk = new ForgetfulDisk();
+      disk = new SimulatedDisk();
       created(3);
       Disk.OpenMode create = Disk.OpenMode.CREATE;
       try (var mark = disk.open(place(2).resolve("raft/mark"), create)) {
@@ -358,13 +358,13 @@ class BrokerDirectoriesTest {
         disk.delete(place(2).resolve(name));
       }
       disk.forceDirectory(place(2));
-      disk.cutPowerAfter(random.nextInt(120));
+      disk.failPowerAfter(random.nextInt(120));
       try {
         reopened();
-      } catch (PowerCutException e) {
+      } catch (PowerFailureException e) {
         // the next start goes on
       }
-      disk.powerCut(random);
+      disk.powerCycle(random);
 
       BrokerDirectories homes = reopened();
 

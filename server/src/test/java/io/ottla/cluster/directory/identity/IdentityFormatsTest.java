@@ -2,7 +2,7 @@ package io.ottla.cluster.directory.identity;
 
 import io.ottla.cluster.directory.identity.ClusterFile.Home;
 import io.ottla.cluster.directory.identity.NodeIncarnations.StartMark;
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.platform.time.ClockFile;
 import io.ottla.platform.time.ClockHistory;
 import io.ottla.platform.time.Gap;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** The bytes of the small files that say whose a directory is, and how late it is there. */
 class IdentityFormatsTest {
-  private final ForgetfulDisk disk = new ForgetfulDisk();
+  private final SimulatedDisk disk = new SimulatedDisk();
   private final Golden golden = Golden.named("identity-files");
 
   @Test

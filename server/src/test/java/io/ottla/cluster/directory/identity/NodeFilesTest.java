@@ -2,7 +2,7 @@ package io.ottla.cluster.directory.identity;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.platform.disk.ForgetfulDisk;
+import io.ottla.platform.disk.SimulatedDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -18,7 +18,7 @@ class NodeFilesTest {
   /** Otherwise, this node would listen to the replaced one again, which may have an old vote. */
   @Test
   void aPowerCutBringsNoReplacedNodeBack() throws IOException {
-    ForgetfulDisk disk = new ForgetfulDisk();
+    SimulatedDisk disk = new SimulatedDisk();
     disk.createDirectoriesDurably(HOME);
     NodeFiles files = new NodeFiles(disk, HOME);
     UUID own = files.open().uuid();
@@ -31,8 +31,8 @@ class NodeFilesTest {
     files.write(after);
 
     for (int cut = 0; cut < CUTS; cut++) {
-      ForgetfulDisk left = disk.fork();
-      left.powerCut(new Random(cut));
+      SimulatedDisk left = disk.fork();
+      left.powerCycle(new Random(cut));
       assertThat(new NodeFiles(left, HOME).read()).as("cut %d", cut).contains(after);
     }
   }

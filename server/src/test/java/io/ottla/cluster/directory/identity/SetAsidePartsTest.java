@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
-import io.ottla.platform.disk.ForgetfulDisk;
-import io.ottla.platform.disk.ForgetfulDisk.PowerCutException;
+import io.ottla.platform.disk.SimulatedDisk;
+import io.ottla.platform.disk.SimulatedDisk.PowerFailureException;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.platform.time.GuardedClock.TimeSource;
 import java.io.IOException;
@@ -30,24 +30,24 @@ class SetAsidePartsTest {
 
   @Test
   void eachPartIsInOneOfTheTwoAfterAPowerCutAtAnyStep() throws IOException {
-    ForgetfulDisk whole = filled();
-    long before = whole.operations();
+    SimulatedDisk whole = filled();
+    long before = whole.operationCount();
     move(whole, clock);
-    int steps = (int) (whole.operations() - before);
+    int steps = (int) (whole.operationCount() - before);
     assertThat(whole.list(BROKER.resolve("topics"))).isEmpty();
 
     int cutShort = 0;
     for (int seed = 0; seed < 40; seed++) {
       for (int cut = 0; cut <= steps; cut++) {
-        ForgetfulDisk disk = filled();
+        SimulatedDisk disk = filled();
         Random random = new Random(1_000L * seed + cut);
-        disk.cutPowerAfter(cut);
+        disk.failPowerAfter(cut);
         try {
           move(disk, clock);
-        } catch (PowerCutException e) {
+        } catch (PowerFailureException e) {
           cutShort++;
         }
-        disk.powerCut(random);
+        disk.powerCycle(random);
 
         for (Path part : PARTS) {
           assertThat(places(disk, part)).as("seed %d cut %d: %s", seed, cut, part).isNotEmpty();
@@ -61,8 +61,8 @@ class SetAsidePartsTest {
     new Quarantine(disk, clock).moveParts(BROKER, PARTS, "unknown-partitions");
   }
 
-  private static ForgetfulDisk filled() throws IOException {
-    ForgetfulDisk disk = new ForgetfulDisk();
+  private static SimulatedDisk filled() throws IOException {
+    SimulatedDisk disk = new SimulatedDisk();
     for (Path part : PARTS) {
       disk.createDirectories(BROKER.resolve(part));
       try (DiskFile file = disk.open(BROKER.resolve(part).resolve("mark"), Disk.OpenMode.CREATE)) {

@@ -48,7 +48,7 @@ class LogDirectoriesTest {
     assertThat(directories.refusalOf(hostile))
         .hasValueSatisfying(
             refusal ->
-                assertThat(refusal.facts()).contains(new ErrorDetail.Field("log_directory")));
+                assertThat(refusal.attributes()).contains(new ErrorDetail.Field("log_directory")));
   }
 
   @ParameterizedTest

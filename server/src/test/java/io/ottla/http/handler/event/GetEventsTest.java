@@ -25,22 +25,22 @@ class GetEventsTest {
   private record Refusing(ErrorCode code) implements GetEvents.Reads {
     @Override
     public ServiceResult<FetchResult> fetch(FetchRequest request) {
-      return ServiceResult.refused(code, "by the test");
+      return ServiceResult.rejected(code, "by the test");
     }
 
     @Override
     public ServiceResult<PollResult> poll(PollRequest request, WaitingClient caller) {
-      return ServiceResult.refused(code, "by the test");
+      return ServiceResult.rejected(code, "by the test");
     }
 
     @Override
     public ServiceResult<EventStream> stream(FetchRequest request) {
-      return ServiceResult.refused(code, "by the test");
+      return ServiceResult.rejected(code, "by the test");
     }
 
     @Override
     public ServiceResult<EventStream> stream(PollRequest request) {
-      return ServiceResult.refused(code, "by the test");
+      return ServiceResult.rejected(code, "by the test");
     }
   }
 

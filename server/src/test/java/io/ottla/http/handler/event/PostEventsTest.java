@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** What the outcomes of events become, and what is asked of the use case. */
 class PostEventsTest {
   private static final ServiceError LOST =
-      ServiceError.of(ErrorCode.NOT_COMMITTED, "by the test").perhapsAppended();
+      ServiceError.of(ErrorCode.NOT_COMMITTED, "by the test").possiblyAppended();
 
   private final List<ProduceRequest> asked = new ArrayList<>();
 
@@ -105,7 +105,7 @@ class PostEventsTest {
   @Test
   void whatIsNotCommittedIsA503ThatMayBeAppended() {
     for (RequestHandler handler :
-        List.of(json(ServiceResult.refused(LOST)), bytes(ServiceResult.refused(LOST)))) {
+        List.of(json(ServiceResult.rejected(LOST)), bytes(ServiceResult.rejected(LOST)))) {
       Map<String, String> query = handler instanceof PostEvents ? Map.of() : Map.of("topic", "t");
       ProblemException problem =
           catchThrowableOfType(
@@ -134,7 +134,7 @@ class PostEventsTest {
     assertThat(asked).isEmpty();
     assertThat(text(Reply.problem(problem.problem())))
         .contains("\"code\":\"overloaded\"", "\"retriable\":true", "\"appended\":false");
-    assertThat(little.tryTake(99_000)).as("others have taken nearly all").isTrue();
+    assertThat(little.tryReserve(99_000)).as("others have taken nearly all").isTrue();
     assertThat(json(committed()).handle(request(few, little)).status()).isEqualTo(201);
   }
 

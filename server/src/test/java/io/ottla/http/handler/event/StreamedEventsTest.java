@@ -50,7 +50,7 @@ class StreamedEventsTest {
           };
       return silences-- > 0
           ? ServiceResult.ok(new StreamPart(List.of(), ids, List.of()))
-          : ServiceResult.refused(ServiceError.of(ErrorCode.TOPIC_NOT_FOUND, "gone"));
+          : ServiceResult.rejected(ServiceError.of(ErrorCode.TOPIC_NOT_FOUND, "gone"));
     }
 
     @Override

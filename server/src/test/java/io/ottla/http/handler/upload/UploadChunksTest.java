@@ -95,17 +95,17 @@ class UploadChunksTest {
 
   @Test
   void memoryIsGivenBackWhenThePieceIsCommitted() throws InterruptedException {
-    assertThat(memory.tryTake(700_000)).isTrue();
-    assertThat(memory.tryTake(700_000)).isFalse();
+    assertThat(memory.tryReserve(700_000)).isTrue();
+    assertThat(memory.tryReserve(700_000)).isFalse();
     pieces.put(events(1), 1, 500_000);
     pieces.release(200_000);
 
     Piece piece = pieces.take(LONG);
-    assertThat(shared.takenBytes()).isEqualTo(700_000);
+    assertThat(shared.reservedBytes()).isEqualTo(700_000);
     assertThat(pieces.isIdle()).isFalse();
     pieces.committed(piece);
 
-    assertThat(shared.takenBytes()).isZero();
+    assertThat(shared.reservedBytes()).isZero();
     assertThat(pieces.isIdle()).isTrue();
   }
 

@@ -88,7 +88,7 @@ class BodyDecoderTest {
           .as("seed %d", seed)
           .isEqualTo(plain);
     }
-    assertThat(memory.takenBytes()).isZero();
+    assertThat(memory.reservedBytes()).isZero();
   }
 
   @ParameterizedTest
@@ -145,13 +145,13 @@ class BodyDecoderTest {
                   new Unzstd(GunzipTest.inPieces(encoded, new Random(1)), little)) {
                 byte[] buffer = new byte[64 * 1024];
                 while (decoder.read(buffer, 0, buffer.length) >= 0) {
-                  assertThat(little.takenBytes()).isPositive();
+                  assertThat(little.reservedBytes()).isPositive();
                 }
               }
             });
 
     assertThat(refused.problem().code()).isEqualTo("overloaded");
-    assertThat(little.takenBytes()).isZero();
+    assertThat(little.reservedBytes()).isZero();
   }
 
   @ParameterizedTest

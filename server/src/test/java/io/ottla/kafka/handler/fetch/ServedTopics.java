@@ -191,7 +191,7 @@ public final class ServedTopics implements AutoCloseable {
   private static <T> T value(ServiceResult<T> answer) {
     return switch (answer) {
       case ServiceResult.Ok<T>(T value) -> value;
-      case ServiceResult.Refused<T> refused -> throw new AssertionError("refused: " + refused);
+      case ServiceResult.Rejected<T> refused -> throw new AssertionError("refused: " + refused);
     };
   }
 

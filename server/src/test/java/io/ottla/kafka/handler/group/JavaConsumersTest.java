@@ -455,8 +455,8 @@ class JavaConsumersTest {
       assertThat(read(consumer, PARTITIONS * EVENTS - 18)).isNotEmpty();
       assertThat(createConsumer("both"))
           .isInstanceOfSatisfying(
-              ServiceResult.Refused.class,
-              refused -> assertThat(refused.refusal().code()).isEqualTo(ErrorCode.GROUP_PROTOCOL));
+              ServiceResult.Rejected.class,
+              refused -> assertThat(refused.error().code()).isEqualTo(ErrorCode.GROUP_PROTOCOL));
     }
     assertThat(value(createConsumer("both")).assignment()).hasSize(PARTITIONS);
   }

@@ -225,7 +225,7 @@ final class AskedCluster implements AutoCloseable {
   private static <T> T value(ServiceResult<T> answer) {
     return switch (answer) {
       case ServiceResult.Ok<T>(T value) -> value;
-      case ServiceResult.Refused<T> refused -> throw new AssertionError("refused: " + refused);
+      case ServiceResult.Rejected<T> refused -> throw new AssertionError("refused: " + refused);
     };
   }
 

@@ -3,42 +3,45 @@ package io.ottla.platform.disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** Passes everything on to another file; for those that do something besides. */
-public class PassingFile implements DiskFile {
-  private final DiskFile real;
+/**
+ * A {@link DiskFile} that forwards all calls to a delegate. Subclasses override the methods that
+ * they intercept.
+ */
+public class ForwardingDiskFile implements DiskFile {
+  private final DiskFile delegate;
 
-  /** Passes on to that. */
-  protected PassingFile(DiskFile real) {
-    this.real = real;
+  /** Wraps the given file. */
+  protected ForwardingDiskFile(DiskFile delegate) {
+    this.delegate = delegate;
   }
 
   @Override
   public int read(ByteBuffer target, long positionBytes) throws IOException {
-    return real.read(target, positionBytes);
+    return delegate.read(target, positionBytes);
   }
 
   @Override
   public void write(ByteBuffer source, long positionBytes) throws IOException {
-    real.write(source, positionBytes);
+    delegate.write(source, positionBytes);
   }
 
   @Override
   public long sizeBytes() throws IOException {
-    return real.sizeBytes();
+    return delegate.sizeBytes();
   }
 
   @Override
   public void truncate(long sizeBytes) throws IOException {
-    real.truncate(sizeBytes);
+    delegate.truncate(sizeBytes);
   }
 
   @Override
   public void force() throws IOException {
-    real.force();
+    delegate.force();
   }
 
   @Override
   public void close() throws IOException {
-    real.close();
+    delegate.close();
   }
 }

@@ -7,28 +7,28 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
-class UninterruptedTest {
+class UninterruptiblesTest {
   @Test
-  void anInterruptedThreadWaitsToTheEndAndIsInterruptedThen() throws Exception {
-    CountDownLatch end = new CountDownLatch(1);
-    AtomicBoolean ended = new AtomicBoolean();
+  void keepsWaitingWhenInterruptedAndRestoresInterruptFlag() throws Exception {
+    CountDownLatch latch = new CountDownLatch(1);
+    AtomicBoolean waitCompleted = new AtomicBoolean();
     AtomicBoolean interrupted = new AtomicBoolean();
     Thread thread =
         Thread.ofPlatform()
             .start(
                 () -> {
-                  Uninterrupted.await(end::await);
-                  ended.set(end.getCount() == 0);
+                  Uninterruptibles.await(latch::await);
+                  waitCompleted.set(latch.getCount() == 0);
                   interrupted.set(Thread.currentThread().isInterrupted());
                 });
     Awaitility.await().until(() -> thread.getState() == Thread.State.WAITING);
 
     thread.interrupt();
     Awaitility.await().until(() -> !thread.isInterrupted());
-    end.countDown();
+    latch.countDown();
     thread.join();
 
-    assertThat(ended).isTrue();
+    assertThat(waitCompleted).isTrue();
     assertThat(interrupted).isTrue();
   }
 }

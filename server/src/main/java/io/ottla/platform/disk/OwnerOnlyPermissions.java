@@ -5,14 +5,14 @@ import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 
 /**
- * The file attributes that restrict a new file or directory to its owner: 0600 and 0700. They are
- * empty on a system without such permissions. Immutable, thread-safe.
+ * File attributes that restrict a new file (0600) or directory (0700) to its owner. They are empty
+ * if the file system does not support POSIX permissions. Thread-safe.
  */
-public final class OwnersOnly {
+public final class OwnerOnlyPermissions {
   private static final FileAttribute<?>[] FILE = permissions("rw-------");
   private static final FileAttribute<?>[] DIRECTORY = permissions("rwx------");
 
-  private OwnersOnly() {}
+  private OwnerOnlyPermissions() {}
 
   private static FileAttribute<?>[] permissions(String permissions) {
     return FileSystems.getDefault().supportedFileAttributeViews().contains("posix")
@@ -22,12 +22,12 @@ public final class OwnersOnly {
         : new FileAttribute<?>[0];
   }
 
-  /** Returns the attributes for the creation of a file. */
+  /** Returns the attributes for a new file. */
   public static FileAttribute<?>[] file() {
     return FILE.clone();
   }
 
-  /** Returns the attributes for the creation of a directory. */
+  /** Returns the attributes for a new directory. */
   public static FileAttribute<?>[] directory() {
     return DIRECTORY.clone();
   }
