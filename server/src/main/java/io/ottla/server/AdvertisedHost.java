@@ -35,7 +35,7 @@ record AdvertisedHost(String listening, Optional<String> peer, Optional<HostName
       return isCovered(listening) ? listening : first.orElse(listening);
     }
     return names.isEmpty()
-        ? HostNames.addressesOfThisMachine().stream().findFirst().orElse("127.0.0.1")
+        ? HostNames.localAddresses().stream().findFirst().orElse("127.0.0.1")
         : first.orElse(names.getFirst());
   }
 

@@ -90,7 +90,7 @@ final class SecuritySetup implements AutoCloseable {
     security =
         new HttpServer.Security(
             isGuarded
-                ? AuthenticatorChain.guardedBy(authenticators, certificates)
+                ? AuthenticatorChain.of(authenticators, certificates)
                 : AuthenticatorChain.OPEN,
             tokens,
             tls,

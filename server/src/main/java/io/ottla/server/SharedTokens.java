@@ -3,8 +3,8 @@ package io.ottla.server;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries.NodeOrder;
 import io.ottla.platform.disk.Disk;
+import io.ottla.security.token.TokenChangeRejectedException;
 import io.ottla.security.token.TokenFile;
-import io.ottla.security.token.TokenRefusedException;
 import io.ottla.security.token.TokenReplicator;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -76,7 +76,7 @@ final class SharedTokens implements TokenReplicator, AutoCloseable {
    * to all, so that each later change here counts.
    */
   static String first(TokenFile file, Disk disk) throws IOException {
-    String text = file.text();
+    String text = file.readText();
     disk.writeDurably(beside(file, "shared"), text.getBytes(StandardCharsets.UTF_8));
     return text;
   }
@@ -120,9 +120,10 @@ final class SharedTokens implements TokenReplicator, AutoCloseable {
    * file is written, it takes the change over at its next start.
    */
   @Override
-  public boolean replace(String before, String after) throws IOException, TokenRefusedException {
+  public boolean replace(String before, String after)
+      throws IOException, TokenChangeRejectedException {
     if (after.length() > MOST_CHARS) {
-      throw new TokenRefusedException(
+      throw new TokenChangeRejectedException(
           "several nodes can share no more tokens than there are: revoke some first");
     }
     try {
@@ -131,19 +132,19 @@ final class SharedTokens implements TokenReplicator, AutoCloseable {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new NotAgreedException(STOPPING);
+      throw new NotCommittedException(STOPPING);
     } catch (CancellationException | RejectedExecutionException e) {
-      throw new NotAgreedException(STOPPING);
+      throw new NotCommittedException(STOPPING);
     } catch (ExecutionException e) {
-      throw new NotAgreedException(String.valueOf(e.getCause().getMessage()));
+      throw new NotCommittedException(String.valueOf(e.getCause().getMessage()));
     }
-    file.replace(before, after);
+    file.replaceIfUnchanged(before, after);
     return true;
   }
 
   private boolean agreeOn(String before, String after) throws IOException, InterruptedException {
     step();
-    if (!file.text().equals(before)) {
+    if (!file.readText().equals(before)) {
       return false;
     }
     exchange.share(before, after);
@@ -157,7 +158,7 @@ final class SharedTokens implements TokenReplicator, AutoCloseable {
       return;
     }
     String shared = known.get();
-    String own = file.text();
+    String own = file.readText();
     String before = disk.exists(base) ? new String(disk.readAll(base), StandardCharsets.UTF_8) : "";
     if (own.equals(shared)) {
       if (!before.equals(shared)) {
@@ -178,8 +179,8 @@ final class SharedTokens implements TokenReplicator, AutoCloseable {
             beside(file, "replaced"));
         write(beside(file, "replaced"), own);
       }
-      file.replace(own, shared);
-      if (file.text().equals(shared)) {
+      file.replaceIfUnchanged(own, shared);
+      if (file.readText().equals(shared)) {
         write(base, shared); // else what was replaced here could later seem to be a change
       }
     }

@@ -290,7 +290,7 @@ final class Wiring {
                 sharing.stepNow();
                 return new Obeyed();
               });
-      tokens.get().changeBy(sharing);
+      tokens.get().setReplicator(sharing);
       sharing.start();
       protection.closeToo(sharing);
     }

@@ -7,9 +7,9 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.authorization.Permissions.Role;
 import io.ottla.security.token.Token;
+import io.ottla.security.token.TokenChangeRejectedException;
 import io.ottla.security.token.TokenFile;
-import io.ottla.security.token.TokenRefusedException;
-import io.ottla.security.token.TokenReplicator.NotAgreedException;
+import io.ottla.security.token.TokenReplicator.NotCommittedException;
 import io.ottla.security.token.Tokens;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -170,19 +170,20 @@ class SharedTokensTest {
 
     settle();
 
-    String first = nodes.getFirst().tokens.file().text();
-    assertThat(nodes).allSatisfy(node -> assertThat(node.tokens.file().text()).isEqualTo(first));
+    String first = nodes.getFirst().tokens.file().readText();
+    assertThat(nodes)
+        .allSatisfy(node -> assertThat(node.tokens.file().readText()).isEqualTo(first));
   }
 
   @Test
   void aChangeOverHttpIsMadeOnAllNodesOrOnNone() throws Exception {
     threeNodes();
     Node asked = nodes.getFirst();
-    asked.tokens.changeBy(asked.sharing);
+    asked.tokens.setReplicator(asked.sharing);
 
     asked.isCutOff = true;
     assertThatThrownBy(() -> asked.tokens.create("lost", ADMIN, Optional.empty()))
-        .isInstanceOf(NotAgreedException.class)
+        .isInstanceOf(NotCommittedException.class)
         .hasMessage("no node leads");
     assertThat(asked.names()).containsExactly("me");
 
@@ -201,13 +202,13 @@ class SharedTokensTest {
     nodes.get(1).tokens.create("other", ADMIN, Optional.empty());
     nodes.get(1).step();
     Node asked = nodes.getFirst();
-    asked.tokens.changeBy(asked.sharing);
+    asked.tokens.setReplicator(asked.sharing);
     asked.known = agreed;
 
     asked.tokens.create("made", ADMIN, Optional.empty());
 
     assertThat(asked.names()).containsExactly("me", "other", "made");
-    assertThat(agreed).isEqualTo(asked.tokens.file().text());
+    assertThat(agreed).isEqualTo(asked.tokens.file().readText());
   }
 
   /** After its start, a node learns only by and by what was agreed on before. */
@@ -231,12 +232,12 @@ class SharedTokensTest {
   void moreTokensThanNodesCanShareAreRefusedBeforeAnythingIsWritten() throws Exception {
     threeNodes();
     Node asked = nodes.getFirst();
-    String before = asked.tokens.file().text();
+    String before = asked.tokens.file().readText();
 
     assertThatThrownBy(
             () -> asked.sharing.replace(before, before + " ".repeat(SharedTokens.MOST_CHARS)))
-        .isInstanceOf(TokenRefusedException.class)
+        .isInstanceOf(TokenChangeRejectedException.class)
         .hasMessageContaining("revoke some first");
-    assertThat(asked.tokens.file().text()).isEqualTo(before).isEqualTo(agreed);
+    assertThat(asked.tokens.file().readText()).isEqualTo(before).isEqualTo(agreed);
   }
 }

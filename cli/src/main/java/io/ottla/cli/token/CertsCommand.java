@@ -81,7 +81,7 @@ public final class CertsCommand implements Callable<Integer> {
     Path certificate =
         isForClient
             ? authority.issueForClient(name)
-            : authority.issue(name, hosts == null ? HostNames.ofThisMachine().all() : hosts);
+            : authority.issue(name, hosts == null ? HostNames.ofLocalHost().all() : hosts);
     console.line("certificate  " + certificate);
     console.line("key          " + directory.resolve(name + "-key.pem"));
     console.line("authority    " + authority.certificate());

@@ -11,10 +11,10 @@ import io.ottla.security.authorization.Permissions;
 import io.ottla.security.authorization.Permissions.Role;
 import io.ottla.security.token.Secret;
 import io.ottla.security.token.Token;
+import io.ottla.security.token.TokenChangeRejectedException;
 import io.ottla.security.token.TokenFile;
-import io.ottla.security.token.TokenRefusedException;
 import io.ottla.security.token.Tokens;
-import io.ottla.security.token.Tokens.Created;
+import io.ottla.security.token.Tokens.CreatedToken;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -40,7 +40,7 @@ final class FileTokens implements KnownTokens {
           new Permissions(
               Optional.ofNullable(wanted.role()).map(Role::parse),
               wanted.grants().stream().map(Grant::parse).toList());
-      Created created =
+      CreatedToken created =
           tokens.create(
               wanted.name(),
               rights,
@@ -49,7 +49,7 @@ final class FileTokens implements KnownTokens {
       return description(created.token(), created.secret());
     } catch (IllegalArgumentException e) {
       throw CommandFailure.usage(String.valueOf(e.getMessage()));
-    } catch (TokenRefusedException e) {
+    } catch (TokenChangeRejectedException e) {
       throw CommandFailure.failed(String.valueOf(e.getMessage()));
     }
   }
@@ -74,12 +74,12 @@ final class FileTokens implements KnownTokens {
     if (secret != null) {
       document.put("token", secret.reveal());
     }
-    token.rights().role().ifPresent(role -> document.put("role", role.text()));
-    document.put("grants", token.rights().grants().stream().map(Grant::toString).toList());
+    token.permissions().role().ifPresent(role -> document.put("role", role.text()));
+    document.put("grants", token.permissions().grants().stream().map(Grant::toString).toList());
     token.limits().requests().ifPresent(n -> document.put("requests_per_second", n));
     token.limits().receivedBytes().ifPresent(n -> document.put("received_bytes_per_second", n));
     token.limits().sentBytes().ifPresent(n -> document.put("sent_bytes_per_second", n));
-    token.limits().requestsAtOnce().ifPresent(n -> document.put("requests_at_once", n));
+    token.limits().concurrentRequests().ifPresent(n -> document.put("requests_at_once", n));
     document.put("created_at", token.createdAt().toString());
     token.expiresAt().ifPresent(time -> document.put("expires_at", time.toString()));
     return TokenDescription.of(document);
@@ -94,7 +94,7 @@ final class FileTokens implements KnownTokens {
   public void revoke(String name) throws IOException {
     try {
       tokens.revoke(name);
-    } catch (TokenRefusedException e) {
+    } catch (TokenChangeRejectedException e) {
       throw CommandFailure.notFound(String.valueOf(e.getMessage()));
     }
   }

@@ -127,9 +127,9 @@ class BrowserIT {
     store.load(null, null);
     store.setKeyEntry(
         "app",
-        Pem.privateKey(server.certificates().resolve("app-key.pem")),
+        Pem.readPrivateKey(server.certificates().resolve("app-key.pem")),
         new char[0],
-        Pem.certificates(server.certificates().resolve("app.pem")).toArray(new Certificate[0]));
+        Pem.readCertificates(server.certificates().resolve("app.pem")).toArray(new Certificate[0]));
     KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
     keys.init(store, new char[0]);
     SSLContext context = SSLContext.getInstance("TLS");

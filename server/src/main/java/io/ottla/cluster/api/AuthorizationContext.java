@@ -22,17 +22,17 @@ public record AuthorizationContext(Permissions rights, Action action) {
 
   /** Returns whether this permit covers everything. */
   public boolean isUnlimited() {
-    return rights.allowEverywhere(action);
+    return rights.allowsEverywhere(action);
   }
 
   /** Returns whether the action is allowed on anything in this cluster. */
   public boolean covers(String cluster) {
-    return rights.allow(action, Optional.of(cluster), Optional.empty(), Optional.empty());
+    return rights.allows(action, Optional.of(cluster), Optional.empty(), Optional.empty());
   }
 
   /** Returns whether the action is allowed on this topic, where no group is concerned. */
   public boolean coversTopic(String cluster, String topic) {
-    return rights.allow(action, Optional.of(cluster), Optional.of(topic), Optional.empty());
+    return rights.allows(action, Optional.of(cluster), Optional.of(topic), Optional.empty());
   }
 
   /**
@@ -40,7 +40,7 @@ public record AuthorizationContext(Permissions rights, Action action) {
    * free to all, as its topics are checked.
    */
   public boolean coversGroup(String cluster, String group) {
-    return rights.allow(action, Optional.of(cluster), Optional.empty(), named(group));
+    return rights.allows(action, Optional.of(cluster), Optional.empty(), named(group));
   }
 
   /**
@@ -48,7 +48,7 @@ public record AuthorizationContext(Permissions rights, Action action) {
    * {@link #coversTopic} and {@link #coversGroup} together do not say the same.
    */
   public boolean coversTopicIn(String cluster, String topic, String group) {
-    return rights.allow(action, Optional.of(cluster), Optional.of(topic), named(group));
+    return rights.allows(action, Optional.of(cluster), Optional.of(topic), named(group));
   }
 
   /** Returns a member of the group without the topics that this permit does not cover there. */
@@ -76,7 +76,7 @@ public record AuthorizationContext(Permissions rights, Action action) {
   public Optional<ServiceError> refusalOfTopic(
       String cluster, String topic, Optional<String> group) {
     Optional<String> named = group.flatMap(AuthorizationContext::named);
-    if (rights.allow(action, Optional.of(cluster), Optional.of(topic), named)) {
+    if (rights.allows(action, Optional.of(cluster), Optional.of(topic), named)) {
       return Optional.empty();
     }
     String place =

@@ -16,10 +16,10 @@ import io.ottla.security.authorization.Permissions;
 import io.ottla.security.authorization.Permissions.Role;
 import io.ottla.security.token.Secret;
 import io.ottla.security.token.Token;
-import io.ottla.security.token.TokenRefusedException;
-import io.ottla.security.token.TokenReplicator.NotAgreedException;
+import io.ottla.security.token.TokenChangeRejectedException;
+import io.ottla.security.token.TokenReplicator.NotCommittedException;
 import io.ottla.security.token.Tokens;
-import io.ottla.security.token.Tokens.Created;
+import io.ottla.security.token.Tokens.CreatedToken;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -78,13 +78,13 @@ public final class TokenRoutes {
             fields.longInteger("sent_bytes_per_second", LEAST_BYTES, MOST),
             fields.longInteger("requests_at_once", 1, MOST));
     try {
-      Created created = tokens.create(name, rights, limits, lifetime);
+      CreatedToken created = tokens.create(name, rights, limits, lifetime);
       return Reply.json(201, TokenJson.of(created.token(), Optional.of(created.secret())));
     } catch (IllegalArgumentException e) {
       throw fields.invalid("name", "is wrong: " + e.getMessage());
-    } catch (TokenRefusedException e) {
+    } catch (TokenChangeRejectedException e) {
       throw new ProblemException(Problem.of(409, "token_exists", e.getMessage()));
-    } catch (NotAgreedException e) {
+    } catch (NotCommittedException e) {
       throw notAgreed(e, "if it shows the token, revoke it, as nobody has its secret text");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -92,7 +92,7 @@ public final class TokenRoutes {
   }
 
   /** Returns the problem of a change to which the nodes have not agreed. */
-  private static ProblemException notAgreed(NotAgreedException cause, String next) {
+  private static ProblemException notAgreed(NotCommittedException cause, String next) {
     return new ProblemException(
         new Problem(
             503,
@@ -143,9 +143,9 @@ public final class TokenRoutes {
     try {
       tokens.revoke(request.pathParameter(0));
       return Reply.noContent();
-    } catch (TokenRefusedException e) {
+    } catch (TokenChangeRejectedException e) {
       throw new ProblemException(Problem.of(404, "token_not_found", e.getMessage()));
-    } catch (NotAgreedException e) {
+    } catch (NotCommittedException e) {
       throw notAgreed(e, "if it does not show the token, it is revoked");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -175,12 +175,12 @@ public final class TokenRoutes {
           token.name(),
           token.id(),
           secret.map(Secret::reveal),
-          token.rights().role().map(Role::text),
-          token.rights().grants().stream().map(Grant::toString).toList(),
+          token.permissions().role().map(Role::text),
+          token.permissions().grants().stream().map(Grant::toString).toList(),
           token.limits().requests(),
           token.limits().receivedBytes(),
           token.limits().sentBytes(),
-          token.limits().requestsAtOnce(),
+          token.limits().concurrentRequests(),
           token.createdAt(),
           token.expiresAt());
     }

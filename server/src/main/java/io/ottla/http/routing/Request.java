@@ -59,7 +59,7 @@ public record Request(
         body,
         bodyLengthBytes,
         RequestMemory.unbounded(),
-        Principal.ANYBODY,
+        Principal.ANONYMOUS,
         WaitingClient.PATIENT,
         StreamLimit.NONE,
         Optional::empty);
@@ -85,7 +85,7 @@ public record Request(
 
   /** The rights of the caller, which use cases take as an argument. */
   public Permissions rights() {
-    return principal.rights();
+    return principal.permissions();
   }
 
   /** Returns the sender as a member of a group: its field {@code client_id}, and its address. */

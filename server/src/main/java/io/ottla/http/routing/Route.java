@@ -185,8 +185,8 @@ public record Route(
     default boolean isIn(Permissions rights) {
       return switch (this) {
         case None _, Known _ -> true;
-        case Some(Action action) -> rights.allow(action);
-        case All(Action action) -> rights.allowEverywhere(action);
+        case Some(Action action) -> rights.allows(action);
+        case All(Action action) -> rights.allowsEverywhere(action);
       };
     }
   }

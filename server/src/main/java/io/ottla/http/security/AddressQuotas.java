@@ -2,7 +2,7 @@ package io.ottla.http.security;
 
 import io.ottla.http.problem.Problem;
 import io.ottla.security.authentication.ClientSubnet;
-import io.ottla.security.authentication.OwnerCounts;
+import io.ottla.security.authentication.PerOwnerLimiter;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.Map;
@@ -16,7 +16,7 @@ public final class AddressQuotas {
   private final String code;
   private final String things;
   private final AddressLimit limit;
-  private final OwnerCounts<ClientSubnet> shares = new OwnerCounts<>();
+  private final PerOwnerLimiter<ClientSubnet> shares = new PerOwnerLimiter<>();
 
   /**
    * Creates a count of nothing.
@@ -39,13 +39,13 @@ public final class AddressQuotas {
   public boolean enter(@Nullable SocketAddress client) {
     return !(client instanceof InetSocketAddress address)
         || !limit.holdsFor(address.getAddress())
-        || shares.take(ClientSubnet.of(address.getAddress()), limit.most());
+        || shares.tryAcquire(ClientSubnet.of(address.getAddress()), limit.most());
   }
 
   /** Counts one less of a client's. */
   public void leave(@Nullable SocketAddress client) {
     if (client instanceof InetSocketAddress address && limit.holdsFor(address.getAddress())) {
-      shares.giveBack(ClientSubnet.of(address.getAddress()));
+      shares.release(ClientSubnet.of(address.getAddress()));
     }
   }
 

@@ -10,7 +10,7 @@ import io.ottla.http.wire.response.SlowClients.WatchedClient;
 import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authentication.ClientCertificates;
-import io.ottla.security.authentication.OwnerCounts;
+import io.ottla.security.authentication.PerOwnerLimiter;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.security.authentication.RateLimits;
@@ -43,7 +43,7 @@ public final class AuthenticationFilter implements AutoCloseable {
   private final Map<WatchedClient, Inside> inside = new ConcurrentHashMap<>();
 
   /** The requests under way of callers with limits, by the id of their credentials. */
-  private final OwnerCounts<String> underWay = new OwnerCounts<>();
+  private final PerOwnerLimiter<String> underWay = new PerOwnerLimiter<>();
 
   private final RecurringTask watch = new RecurringTask("admission", LOOK_EVERY, this::look);
 
@@ -86,16 +86,16 @@ public final class AuthenticationFilter implements AutoCloseable {
     Inside entering =
         credentials.isPresent() ? withToken(credentials.get(), client) : withCertificate(client);
     Principal caller = entering.caller();
-    OptionalLong most = caller.limits().requestsAtOnce();
-    if (most.isPresent() && !underWay.take(caller.credentialId(), most.getAsLong())) {
+    OptionalLong most = caller.limits().concurrentRequests();
+    if (most.isPresent() && !underWay.tryAcquire(caller.credentialId(), most.getAsLong())) {
       throw limited(
           caller.name() + " may have at most " + most.getAsLong() + " requests at once.",
           Duration.ofSeconds(1));
     }
     inside.put(client, entering);
     if (!caller.limits().equals(RateLimits.NONE)) {
-      QuotaTracker meter = entrance.meterOf(caller);
-      Duration wait = meter.request();
+      QuotaTracker meter = entrance.quotaTrackerFor(caller);
+      Duration wait = meter.tryAcquireRequest();
       if (!wait.isZero()) {
         throw limited("The limits of " + caller.name() + " allow no more at this moment.", wait);
       }
@@ -106,12 +106,12 @@ public final class AuthenticationFilter implements AutoCloseable {
 
   private Inside withToken(String credentials, WatchedClient client)
       throws ProblemException, InterruptedException {
-    Optional<Principal> known = entrance.admit(credentials);
+    Optional<Principal> known = entrance.authenticate(credentials);
     if (known.isEmpty()) {
       Thread.sleep(pause(client));
       throw refused("The token is unknown, revoked or expired.");
     }
-    return new Inside(known.get(), () -> entrance.isStillWelcome(known.get()));
+    return new Inside(known.get(), () -> entrance.isStillValid(known.get()));
   }
 
   private Inside withCertificate(WatchedClient client)
@@ -120,11 +120,11 @@ public final class AuthenticationFilter implements AutoCloseable {
     if (chain.isEmpty()) {
       throw refused(
           "This server needs a token: send it as \"Authorization: Bearer TOKEN\"."
-              + (entrance.takesCertificates()
+              + (entrance.acceptsCertificates()
                   ? " Or connect with a certificate of an authority that it knows."
                   : ""));
     }
-    Optional<Principal> known = entrance.admit(chain);
+    Optional<Principal> known = entrance.authenticate(chain);
     if (known.isEmpty()) {
       Thread.sleep(pause(client));
       throw refused(
@@ -132,7 +132,7 @@ public final class AuthenticationFilter implements AutoCloseable {
               + ClientCertificates.subject(chain.getFirst())
               + " has expired, or this server no longer knows its authority.");
     }
-    return new Inside(known.get(), () -> entrance.admit(chain).equals(known));
+    return new Inside(known.get(), () -> entrance.authenticate(chain).equals(known));
   }
 
   /** Returns the certificates with which the client has connected, its own first. */
@@ -157,7 +157,7 @@ public final class AuthenticationFilter implements AutoCloseable {
   private Duration pause(WatchedClient client) {
     return client.connection().remotePeer().address() instanceof InetSocketAddress from
             && from.getAddress() != null
-        ? entrance.attempts().pauseAfterFailure(from.getAddress())
+        ? entrance.failedAttempts().recordFailure(from.getAddress())
         : Duration.ZERO;
   }
 
@@ -171,7 +171,7 @@ public final class AuthenticationFilter implements AutoCloseable {
         Problem.of(
             403,
             "forbidden",
-            caller.rights().equals(Permissions.NONE)
+            caller.permissions().equals(Permissions.NONE)
                 ? "This server knows " + caller.name() + ", but gives no rights to that name."
                 : "The rights of " + caller.name() + " do not include: " + needed.text() + "."));
   }
@@ -179,8 +179,8 @@ public final class AuthenticationFilter implements AutoCloseable {
   /** Notes that a request is over. */
   public void left(WatchedClient client) {
     Inside leaving = inside.remove(client);
-    if (leaving != null && leaving.caller().limits().requestsAtOnce().isPresent()) {
-      underWay.giveBack(leaving.caller().credentialId());
+    if (leaving != null && leaving.caller().limits().concurrentRequests().isPresent()) {
+      underWay.release(leaving.caller().credentialId());
     }
   }
 

@@ -322,7 +322,7 @@ final class Dispatcher {
             request.bodyBytes(),
             waitsToBeAsked),
         context,
-        bytes -> client.meter().received(bytes));
+        bytes -> client.meter().recordReceived(bytes));
   }
 
   /**
@@ -426,7 +426,7 @@ final class Dispatcher {
               whole.bytes(),
               whole.lengthBytes(),
               memory,
-              arriving.caller == null ? Principal.ANYBODY : arriving.caller,
+              arriving.caller == null ? Principal.ANONYMOUS : arriving.caller,
               arriving.watch::start,
               () -> streams.begin(client),
               () -> Optional.of(AccessLog.remote(client)));
@@ -464,7 +464,7 @@ final class Dispatcher {
     }
     Principal caller = admission.admit(headers, client);
     arriving.caller = caller;
-    if (!needed.isIn(caller.rights())) {
+    if (!needed.isIn(caller.permissions())) {
       throw AuthenticationFilter.forbidden(caller, needed);
     }
   }

@@ -313,7 +313,7 @@ public final class HttpServer {
     config
         .security()
         .tls()
-        .ifPresent(tls -> dispatcher.counts().showCertificate("clients", tls::until));
+        .ifPresent(tls -> dispatcher.counts().showCertificate("clients", tls::expiresAt));
     try {
       Listener listener =
           Listener.start(

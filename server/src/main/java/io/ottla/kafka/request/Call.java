@@ -21,6 +21,6 @@ public record Call<T extends ApiMessage>(
 
   /** The rights of the caller, which use cases take as an argument. */
   public Permissions rights() {
-    return client.principal().rights();
+    return client.principal().permissions();
   }
 }

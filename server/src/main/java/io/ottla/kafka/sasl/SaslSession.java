@@ -2,7 +2,7 @@ package io.ottla.kafka.sasl;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ottla.security.authentication.Authenticator.Claimed;
+import io.ottla.security.authentication.Authenticator.ScramUser;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.scram.ScramExchange;
@@ -43,7 +43,8 @@ public final class SaslSession {
     Stream<String> tokens = Stream.of(TokenMechanisms.PLAIN, TokenMechanisms.BEARER);
     return entrance.isOpen()
         ? tokens.toList()
-        : Stream.concat(tokens, Arrays.stream(ScramMechanism.values()).map(ScramMechanism::text))
+        : Stream.concat(
+                tokens, Arrays.stream(ScramMechanism.values()).map(ScramMechanism::mechanismName))
             .toList();
   }
 
@@ -92,7 +93,7 @@ public final class SaslSession {
       }
       case SaslStep.Refused(String reason) -> {
         mechanism = null;
-        Thread.sleep(entrance.attempts().pauseAfterFailure(client));
+        Thread.sleep(entrance.failedAttempts().recordFailure(client));
         yield new SaslAuthenticateResponseData()
             .setErrorCode(Errors.SASL_AUTHENTICATION_FAILED.code())
             .setErrorMessage(reason);
@@ -139,7 +140,7 @@ public final class SaslSession {
 
     private static SaslStep known(AuthenticatorChain entrance, String token) {
       return entrance
-          .admit(token)
+          .authenticate(token)
           .<SaslStep>map(caller -> new SaslStep.Known(caller, NOTHING))
           .orElseGet(() -> new SaslStep.Refused("The token is unknown, revoked or expired."));
     }
@@ -169,16 +170,17 @@ public final class SaslSession {
     }
 
     private SaslStep begin(String message) {
-      Optional<String> name = ScramExchange.name(message);
+      Optional<String> name = ScramExchange.parseUsername(message);
       if (name.isEmpty()) {
         return new SaslStep.Refused("The client's first message is not one of SCRAM.");
       }
-      Optional<Claimed> claimed = entrance.claimed(name.get(), mechanism);
+      Optional<ScramUser> claimed = entrance.findScramUser(name.get(), mechanism);
       ScramVerifier verifier =
-          claimed.flatMap(Claimed::verifier).orElse(ScramVerifier.madeUp(mechanism, name.get()));
+          claimed.flatMap(ScramUser::verifier).orElse(ScramVerifier.decoy(mechanism, name.get()));
       begun =
-          new OpenExchange(ScramExchange.begin(message, verifier), claimed.map(Claimed::caller));
-      return new SaslStep.Next(begun.exchange().answer().getBytes(UTF_8));
+          new OpenExchange(
+              ScramExchange.begin(message, verifier), claimed.map(ScramUser::principal));
+      return new SaslStep.Next(begun.exchange().serverFirstMessage().getBytes(UTF_8));
     }
 
     private static SaslStep finish(OpenExchange begun, String message) {

@@ -77,6 +77,6 @@ record ApiPermission(Optional<Action> action, Errors refusal) {
 
   /** Returns whether these rights are enough. */
   boolean isIn(Permissions rights) {
-    return action.map(rights::allow).orElse(true);
+    return action.map(rights::allows).orElse(true);
   }
 }

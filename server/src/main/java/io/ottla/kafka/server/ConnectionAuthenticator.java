@@ -68,20 +68,20 @@ final class ConnectionAuthenticator {
     this.useCases = useCases;
     this.sasl = new SaslSession(entrance, wire.client().getAddress());
     if (entrance.isOpen()) {
-      know(Principal.ANYBODY, () -> true);
+      know(Principal.ANONYMOUS, () -> true);
     }
   }
 
   private void know(Principal caller, BooleanSupplier mayStay) {
-    known = new Known(caller, entrance.meterOf(caller), mayStay);
+    known = new Known(caller, entrance.quotaTrackerFor(caller), mayStay);
   }
 
   /** Knows a caller by its certificate, if it has connected with one that counts. */
   void lookAtCertificates() {
     List<X509Certificate> chain = wire.certificates();
     if (known == null && !chain.isEmpty()) {
-      Optional<Principal> caller = entrance.admit(chain);
-      caller.ifPresent(found -> know(found, () -> entrance.admit(chain).equals(caller)));
+      Optional<Principal> caller = entrance.authenticate(chain);
+      caller.ifPresent(found -> know(found, () -> entrance.authenticate(chain).equals(caller)));
     }
   }
 
@@ -92,7 +92,7 @@ final class ConnectionAuthenticator {
 
   /** The rights of the caller; none while it is not known. */
   Permissions rights() {
-    return principal().map(Principal::rights).orElse(Permissions.NONE);
+    return principal().map(Principal::permissions).orElse(Permissions.NONE);
   }
 
   /** Returns whether the caller is known. */
@@ -183,6 +183,6 @@ final class ConnectionAuthenticator {
   private void knowBySasl() {
     sasl.caller()
         .filter(_ -> !refused && !sasl.isUnderWay())
-        .ifPresent(caller -> know(caller, () -> entrance.isStillWelcome(caller)));
+        .ifPresent(caller -> know(caller, () -> entrance.isStillValid(caller)));
   }
 }

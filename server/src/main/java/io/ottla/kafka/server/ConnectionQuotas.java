@@ -4,7 +4,7 @@ import io.ottla.kafka.wire.ClientTimes;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.security.authentication.ClientSubnet;
-import io.ottla.security.authentication.OwnerCounts;
+import io.ottla.security.authentication.PerOwnerLimiter;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -33,7 +33,7 @@ final class ConnectionQuotas implements AutoCloseable {
   private final ConnectionLimits limits;
   private final Set<KafkaConnection> watched = ConcurrentHashMap.newKeySet();
   private final AtomicInteger open = new AtomicInteger();
-  private final OwnerCounts<ClientSubnet> ofAddresses = new OwnerCounts<>();
+  private final PerOwnerLimiter<ClientSubnet> ofAddresses = new PerOwnerLimiter<>();
 
   /** The times of the last warnings about each network; the oldest go first. Guarded by itself. */
   private final Map<ClientSubnet, Long> complaints =
@@ -81,7 +81,7 @@ final class ConnectionQuotas implements AutoCloseable {
       return false;
     }
     if (!address.isLoopbackAddress()
-        && !ofAddresses.take(ClientSubnet.of(address), limits.ofAddress())) {
+        && !ofAddresses.tryAcquire(ClientSubnet.of(address), limits.ofAddress())) {
       open.decrementAndGet();
       complain(connection.wire().client(), "the address has too many connections");
       return false;
@@ -96,7 +96,7 @@ final class ConnectionQuotas implements AutoCloseable {
     watched.remove(connection);
     InetAddress address = connection.wire().client().getAddress();
     if (!address.isLoopbackAddress()) {
-      ofAddresses.giveBack(ClientSubnet.of(address));
+      ofAddresses.release(ClientSubnet.of(address));
     }
     open.decrementAndGet();
   }

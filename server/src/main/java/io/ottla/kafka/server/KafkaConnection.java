@@ -167,7 +167,7 @@ final class KafkaConnection {
   private void pause() throws InterruptedException {
     while (!throttle.isZero() && !closed) {
       Thread.sleep(throttle.compareTo(LONGEST_PAUSE) < 0 ? throttle : LONGEST_PAUSE);
-      throttle = pausesOnce ? Duration.ZERO : caller.meter().request();
+      throttle = pausesOnce ? Duration.ZERO : caller.meter().tryAcquireRequest();
     }
   }
 
@@ -207,8 +207,8 @@ final class KafkaConnection {
     if (api == null) {
       throw new IllegalStateException("no request of an unknown api is read: " + head.apiKey());
     }
-    var _ = caller.meter().received(frame.sizeBytes());
-    Duration owed = caller.meter().request(); // knows of the bytes, too
+    var _ = caller.meter().recordReceived(frame.sizeBytes());
+    Duration owed = caller.meter().tryAcquireRequest(); // knows of the bytes, too
     throttle = Throttling.pauseAfter(api.key(), owed);
     pausesOnce = Throttling.OF_MEMBERS.contains(api.key());
     ArrivedRequest request = new ArrivedRequest(head, api, frame, System.nanoTime());
@@ -370,7 +370,7 @@ final class KafkaConnection {
       ReplyBuffer answer = ReplyBuffer.of(head.correlationId(), api.key(), version, body.data());
       answer.writeTo(wire, times);
       counts().answered(error, answer.sizeBytes());
-      var _ = caller.meter().sent(answer.sizeBytes()); // the next request waits for it
+      var _ = caller.meter().recordSent(answer.sizeBytes()); // the next request waits for it
     }
 
     /** Leaves a note in the audit log, if the answer belongs there. */

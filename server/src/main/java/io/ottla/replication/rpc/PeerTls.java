@@ -55,8 +55,8 @@ public final class PeerTls {
    */
   public static PeerTls open(PeerFiles files) throws IOException {
     LoadedFiles first = load(files, null);
-    if (first.own().until().isBefore(Instant.now())) {
-      LOG.warn("the certificate among peers has expired: until={}", first.own().until());
+    if (first.own().expiresAt().isBefore(Instant.now())) {
+      LOG.warn("the certificate among peers has expired: until={}", first.own().expiresAt());
     }
     return new PeerTls(files, first);
   }
@@ -65,7 +65,7 @@ public final class PeerTls {
       throws IOException {
     List<FileTime> changedAt = files.changedAt();
     CertifiedKey own = CertifiedKey.read(files.certificate(), files.key());
-    own.requireNoWorseThan(present, Instant.now());
+    own.checkCanReplace(present, Instant.now());
     try {
       KeyStore keys = emptyStore();
       keys.setKeyEntry(
@@ -74,7 +74,7 @@ public final class PeerTls {
           KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
       identity.init(keys, NO_PASSWORD);
       KeyStore authorities = emptyStore();
-      for (X509Certificate authority : Pem.certificates(files.authorities())) {
+      for (X509Certificate authority : Pem.readCertificates(files.authorities())) {
         authorities.setCertificateEntry("authority-" + authorities.size(), authority);
       }
       TrustManagerFactory trust =
@@ -96,7 +96,7 @@ public final class PeerTls {
 
   /** Returns the end of the time in which the certificate of the next connection counts. */
   public Instant until() {
-    return current().own().until();
+    return current().own().expiresAt();
   }
 
   private SSLContext context() {

@@ -2,18 +2,18 @@ package io.ottla.security.authentication;
 
 import java.util.Locale;
 
-/** The way in which a caller is known. */
+/** The method by which a principal was authenticated. */
 public enum Authentication {
-  /** The server asks for nothing, so the caller may be anybody. */
+  /** Authentication is disabled, so the client is anonymous. */
   NONE,
-  /** One of the server's own tokens. */
+  /** An API token issued by this server. */
   TOKEN,
-  /** The token of an identity provider. */
+  /** A JSON Web Token issued by an identity provider. */
   PROVIDER,
-  /** The certificate of the caller's connection. */
+  /** A TLS client certificate. */
   CERTIFICATE;
 
-  /** The name of this way in answers. */
+  /** Returns the lowercase name that is used in HTTP responses. */
   public String text() {
     return name().toLowerCase(Locale.ROOT);
   }

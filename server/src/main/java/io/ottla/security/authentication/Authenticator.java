@@ -4,29 +4,36 @@ import io.ottla.security.scram.ScramMechanism;
 import io.ottla.security.scram.ScramVerifier;
 import java.util.Optional;
 
-/** Knows callers by one kind of credentials. Thread-safe. */
+/** Authenticates clients by one kind of credentials. Implementations must be thread-safe. */
 public interface Authenticator {
   /**
-   * Returns the caller with these credentials; empty if they are unknown, revoked or expired. Never
-   * blocks for long.
+   * Authenticates the given credentials. May block briefly, for example to reload keys.
+   *
+   * @return the principal, or empty if the credentials are unknown, revoked or expired
    */
   Optional<Principal> authenticate(String credentials);
 
   /**
-   * Returns the caller with this name, who has to prove by SCRAM that it knows its secret; empty if
-   * there is none.
+   * Looks up a user by name for a SCRAM exchange. The client is not authenticated until the
+   * exchange succeeds.
+   *
+   * @return the user, or empty if there is none or this authenticator does not support SCRAM
    */
-  default Optional<Claimed> claimed(String name, ScramMechanism mechanism) {
+  default Optional<ScramUser> findScramUser(String name, ScramMechanism mechanism) {
     return Optional.empty();
   }
 
   /**
-   * A caller that has not proved anything yet. Immutable.
+   * The user that a client has named in a SCRAM exchange, before its proof is verified. Immutable.
    *
-   * @param verifier the verifier of its secret; empty if none was made for the mechanism
+   * @param principal the principal to use if the exchange succeeds
+   * @param verifier the verifier of the user's secret; empty if there is none for the mechanism
    */
-  record Claimed(Principal caller, Optional<ScramVerifier> verifier) {}
+  record ScramUser(Principal principal, Optional<ScramVerifier> verifier) {}
 
-  /** Returns whether the credentials of this caller would still be accepted, with equal rights. */
+  /**
+   * Returns whether the principal's credentials would still be accepted, with unchanged
+   * permissions.
+   */
   boolean isValid(Principal principal);
 }

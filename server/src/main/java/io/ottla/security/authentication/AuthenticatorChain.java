@@ -9,23 +9,28 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Decides who is let in. It is open to anybody, or asks for credentials that one of its
- * authenticators knows, or for a certificate. It also knows what callers have used of their limits,
- * over all their connections, and which addresses have sent wrong credentials. Thread-safe.
+ * Authenticates clients by trying each configured {@link Authenticator} in order, or by their TLS
+ * certificates. Thread-safe.
+ *
+ * <p>Also holds the state that is shared across connections: the quota usage of each principal and
+ * the failed attempts of each address.
  */
 public final class AuthenticatorChain {
-  /** An entrance without authentication. */
+  /** A chain with authentication disabled, which accepts every client. */
   public static final AuthenticatorChain OPEN = new AuthenticatorChain(List.of(), Optional.empty());
 
   private final List<Authenticator> authenticators;
   private final Optional<ClientCertificates> certificates;
-  private final FailedAttempts attempts = new FailedAttempts();
+  private final FailedAttempts failedAttempts = new FailedAttempts();
 
-  /** The meters of callers with limits. Who gets other limits gets another meter. */
-  private final Cache<Metered, QuotaTracker> meters =
+  /**
+   * Trackers of the principals that have rate limits. The limits are part of the key, so changing
+   * them creates a new tracker.
+   */
+  private final Cache<QuotaKey, QuotaTracker> quotaTrackers =
       Caffeine.newBuilder().expireAfterAccess(Duration.ofMinutes(10)).build();
 
-  private record Metered(String credentialId, RateLimits limits) {}
+  private record QuotaKey(String credentialId, RateLimits limits) {}
 
   private AuthenticatorChain(
       List<Authenticator> authenticators, Optional<ClientCertificates> certificates) {
@@ -33,79 +38,96 @@ public final class AuthenticatorChain {
     this.certificates = certificates;
   }
 
-  /** Returns an entrance for those whom one of the authenticators knows. */
-  public static AuthenticatorChain guardedBy(List<Authenticator> authenticators) {
-    return guardedBy(authenticators, Optional.empty());
+  /**
+   * Returns a chain that requires credentials accepted by one of the authenticators.
+   *
+   * @throws IllegalArgumentException if the list is empty
+   */
+  public static AuthenticatorChain of(List<Authenticator> authenticators) {
+    return of(authenticators, Optional.empty());
   }
 
-  /** Returns an entrance for those who have credentials or a certificate that counts. */
-  public static AuthenticatorChain guardedBy(
+  /**
+   * Returns a chain that requires valid credentials or a trusted client certificate.
+   *
+   * @param certificates empty if client certificates are not accepted
+   * @throws IllegalArgumentException if both arguments are empty
+   */
+  public static AuthenticatorChain of(
       List<Authenticator> authenticators, Optional<ClientCertificates> certificates) {
     if (authenticators.isEmpty() && certificates.isEmpty()) {
-      throw new IllegalArgumentException("a guarded entrance needs an authenticator");
+      throw new IllegalArgumentException(
+          "an authenticator or client certificate authentication is required");
     }
     return new AuthenticatorChain(authenticators, certificates);
   }
 
-  /** Returns whether anybody may come in. */
+  /** Returns whether authentication is disabled. */
   public boolean isOpen() {
     return authenticators.isEmpty() && certificates.isEmpty();
   }
 
-  /** Returns whether callers may show a certificate instead of other credentials. */
-  public boolean takesCertificates() {
+  /** Returns whether clients may present a certificate instead of other credentials. */
+  public boolean acceptsCertificates() {
     return certificates.isPresent();
   }
 
-  /** Returns the caller with these credentials; empty if nobody knows them. */
-  public Optional<Principal> admit(String credentials) {
+  /**
+   * Authenticates a client by its credentials.
+   *
+   * @return the principal, or empty if no authenticator accepts the credentials; {@link
+   *     Principal#ANONYMOUS} if authentication is disabled
+   */
+  public Optional<Principal> authenticate(String credentials) {
     if (isOpen()) {
-      return Optional.of(Principal.ANYBODY);
+      return Optional.of(Principal.ANONYMOUS);
     }
     for (Authenticator authenticator : authenticators) {
-      Optional<Principal> known = authenticator.authenticate(credentials);
-      if (known.isPresent()) {
-        return known;
+      Optional<Principal> principal = authenticator.authenticate(credentials);
+      if (principal.isPresent()) {
+        return principal;
       }
     }
     return Optional.empty();
   }
 
   /**
-   * Returns the caller who connected with these certificates; empty if they count no longer.
+   * Authenticates a client by its TLS certificate.
    *
-   * @param chain the caller's own certificate, and those that lead to an authority
+   * @param chain the client's certificate chain, leaf first
+   * @return the principal, or empty if the certificate is expired or untrusted, or certificates are
+   *     not accepted
    */
-  public Optional<Principal> admit(List<X509Certificate> chain) {
-    return certificates.flatMap(known -> known.authenticate(chain));
+  public Optional<Principal> authenticate(List<X509Certificate> chain) {
+    return certificates.flatMap(authenticator -> authenticator.authenticate(chain));
   }
 
-  /**
-   * Returns the caller with this name, who has to prove that it knows its secret; empty if there is
-   * none.
-   */
-  public Optional<Authenticator.Claimed> claimed(String name, ScramMechanism mechanism) {
+  /** Looks up a user by name for a SCRAM exchange; empty if no authenticator has such a user. */
+  public Optional<Authenticator.ScramUser> findScramUser(String name, ScramMechanism mechanism) {
     return authenticators.stream()
-        .flatMap(authenticator -> authenticator.claimed(name, mechanism).stream())
+        .flatMap(authenticator -> authenticator.findScramUser(name, mechanism).stream())
         .findFirst();
   }
 
-  /** The wrong credentials of each address. */
-  public FailedAttempts attempts() {
-    return attempts;
+  /** Returns the tracker of failed authentication attempts per address. */
+  public FailedAttempts failedAttempts() {
+    return failedAttempts;
   }
 
-  /** Returns the meter of a caller, which all its connections share. */
-  public QuotaTracker meterOf(Principal caller) {
-    return caller.limits().equals(RateLimits.NONE)
+  /** Returns the quota tracker that all connections of the principal share. */
+  public QuotaTracker quotaTrackerFor(Principal principal) {
+    return principal.limits().equals(RateLimits.NONE)
         ? QuotaTracker.UNLIMITED
-        : meters.get(
-            new Metered(caller.credentialId(), caller.limits()),
+        : quotaTrackers.get(
+            new QuotaKey(principal.credentialId(), principal.limits()),
             key -> new QuotaTracker(key.limits()));
   }
 
-  /** Returns whether the caller may stay: its credentials are valid, and its rights unchanged. */
-  public boolean isStillWelcome(Principal principal) {
+  /**
+   * Returns whether a principal's credentials are still valid and its permissions unchanged. Does
+   * not apply to certificates, which must be authenticated again instead.
+   */
+  public boolean isStillValid(Principal principal) {
     return isOpen()
         || authenticators.stream().anyMatch(authenticator -> authenticator.isValid(principal));
   }

@@ -25,102 +25,118 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Knows callers by the certificates with which they connect. A certificate counts while it has not
- * expired and one of the present authorities vouches for it. Thread-safe.
+ * Authenticates clients by their TLS certificates. A certificate is accepted if it is within its
+ * validity period and chains to a currently trusted CA. Thread-safe.
  *
- * <p>The names in a certificate give rights: the whole subject ({@code CN=shop,O=Example}), its
- * common name ({@code shop}), and each alternative name. The rights of all names add up. A caller
- * without any listed name is known, but has no rights.
+ * <p>Permissions are looked up by the names in the certificate: the full subject ({@code
+ * CN=shop,O=Example}), its common name ({@code shop}), and each subject alternative name. The
+ * principal gets the union of their permissions. If none of the names is configured, the client is
+ * authenticated but has no permissions.
  */
 public final class ClientCertificates {
   private static final Logger LOG = LoggerFactory.getLogger(ClientCertificates.class);
 
   private final ClientAuthorities authorities;
-  private final Map<String, Permissions> rights;
+  private final Map<String, Permissions> permissionsByName;
   private final InstantSource clock;
 
   /**
-   * The callers of certificates that were verified, so that not every request costs a signature. A
-   * connection's certificate is always the same object, and is forgotten with its connection.
+   * Cache of verified certificates, which avoids a signature check per request. A connection always
+   * yields the same certificate object, so the weak key is released with the connection.
    */
-  private final Cache<X509Certificate, Verified> verified =
+  private final Cache<X509Certificate, Verification> verifiedCache =
       Caffeine.newBuilder().weakKeys().expireAfterWrite(Duration.ofMinutes(5)).build();
 
-  private record Verified(X509ExtendedTrustManager by, Principal caller) {}
+  private record Verification(X509ExtendedTrustManager trustManager, Principal principal) {}
 
   /**
-   * Creates an instance.
+   * Creates an authenticator that trusts the given CAs.
    *
-   * @param rights the rights of each name. The parts of a subject may have spaces between them
+   * @param permissionsByName the permissions of each name. Subjects are normalized, so their
+   *     components may be separated by spaces
    */
   public ClientCertificates(
-      ClientAuthorities authorities, Map<String, Permissions> rights, InstantSource clock) {
+      ClientAuthorities authorities,
+      Map<String, Permissions> permissionsByName,
+      InstantSource clock) {
     this.authorities = authorities;
-    this.rights =
-        rights.entrySet().stream()
+    this.permissionsByName =
+        permissionsByName.entrySet().stream()
             .collect(
                 Collectors.toUnmodifiableMap(
-                    each -> normalized(each.getKey()), Map.Entry::getValue, Permissions::and));
+                    entry -> normalize(entry.getKey()), Map.Entry::getValue, Permissions::union));
     this.clock = clock;
   }
 
-  private static String normalized(String name) {
+  private static String normalize(String name) {
     try {
       return name.indexOf('=') < 0 ? name : new X500Principal(name).getName();
     } catch (IllegalArgumentException e) {
-      return name; // it is no subject, but may be a URI
+      return name; // not a distinguished name, but possibly a URI
     }
   }
 
   /**
-   * Returns the caller with these certificates; empty if they count no longer.
+   * Authenticates a client by its certificate.
    *
-   * @param chain the caller's own certificate, and those that lead to an authority
+   * @param chain the client's certificate chain, leaf first
+   * @return the principal, or empty if the certificate is outside its validity period or not
+   *     trusted
    */
   public Optional<Principal> authenticate(List<X509Certificate> chain) {
-    X509Certificate own = chain.getFirst();
+    X509Certificate leaf = chain.getFirst();
     Instant now = clock.instant();
-    if (now.isBefore(own.getNotBefore().toInstant())
-        || !now.isBefore(own.getNotAfter().toInstant())) {
+    if (now.isBefore(leaf.getNotBefore().toInstant())
+        || !now.isBefore(leaf.getNotAfter().toInstant())) {
       return Optional.empty();
     }
-    return authorities.current().flatMap(judge -> verified(chain, judge)).map(Verified::caller);
+    return authorities
+        .current()
+        .flatMap(trustManager -> verify(chain, trustManager))
+        .map(Verification::principal);
   }
 
-  private Optional<Verified> verified(List<X509Certificate> chain, X509ExtendedTrustManager judge) {
-    X509Certificate own = chain.getFirst();
-    Verified before = verified.getIfPresent(own);
-    if (before != null && before.by().equals(judge)) {
-      return Optional.of(before);
+  private Optional<Verification> verify(
+      List<X509Certificate> chain, X509ExtendedTrustManager trustManager) {
+    X509Certificate leaf = chain.getFirst();
+    Verification cached = verifiedCache.getIfPresent(leaf);
+    if (cached != null && cached.trustManager().equals(trustManager)) {
+      return Optional.of(cached);
     }
     try {
-      judge.checkClientTrusted(
-          chain.toArray(new X509Certificate[0]), own.getPublicKey().getAlgorithm());
+      trustManager.checkClientTrusted(
+          chain.toArray(new X509Certificate[0]), leaf.getPublicKey().getAlgorithm());
     } catch (CertificateException e) {
-      LOG.debug("certificate refused: subject={}", subject(own), e);
+      LOG.debug("client certificate rejected: subject={}", subject(leaf), e);
       return Optional.empty();
     }
-    Verified now = new Verified(judge, principal(own));
-    verified.put(own, now);
-    return Optional.of(now);
+    Verification verification = new Verification(trustManager, toPrincipal(leaf));
+    verifiedCache.put(leaf, verification);
+    return Optional.of(verification);
   }
 
-  private Principal principal(X509Certificate certificate) {
+  private Principal toPrincipal(X509Certificate certificate) {
     List<String> names = names(certificate);
     return new Principal(
-        names.isEmpty() ? "a client without a name" : names.getFirst(),
-        Permissions.ofNames(names, rights),
+        names.isEmpty() ? "unnamed client" : names.getFirst(),
+        Permissions.ofNames(names, permissionsByName),
         RateLimits.NONE,
         "certificate-" + certificate.getSerialNumber().toString(16),
         Authentication.CERTIFICATE);
   }
 
-  /** Returns the subject of a certificate, as it has to be written to give it rights (RFC 2253). */
+  /**
+   * Returns a certificate's subject in RFC 2253 format, which is the name to use when configuring
+   * its permissions.
+   */
   public static String subject(X509Certificate certificate) {
     return certificate.getSubjectX500Principal().getName();
   }
 
-  /** Returns the names in a certificate: first its subject, which may be missing. */
+  /**
+   * Returns the certificate's subject (unless empty), common names and subject alternative names,
+   * in this order.
+   */
   private static List<String> names(X509Certificate certificate) {
     String subject = subject(certificate);
     List<String> names = new ArrayList<>();
@@ -128,22 +144,22 @@ public final class ClientCertificates {
       names.add(subject);
     }
     try {
-      for (Rdn part : new LdapName(subject).getRdns()) {
-        if (part.getType().equalsIgnoreCase("CN") && part.getValue() instanceof String name) {
+      for (Rdn rdn : new LdapName(subject).getRdns()) {
+        if (rdn.getType().equalsIgnoreCase("CN") && rdn.getValue() instanceof String name) {
           names.add(name);
         }
       }
-      Collection<List<?>> alternatives = certificate.getSubjectAlternativeNames();
-      if (alternatives != null) {
-        // Each has the number of its type and its value; some rare types have bytes.
-        for (List<?> alternative : alternatives) {
-          if (alternative.get(1) instanceof String name) {
+      Collection<List<?>> alternativeNames = certificate.getSubjectAlternativeNames();
+      if (alternativeNames != null) {
+        // Each entry is a (type, value) pair. A few rare types have byte array values.
+        for (List<?> alternativeName : alternativeNames) {
+          if (alternativeName.get(1) instanceof String name) {
             names.add(name);
           }
         }
       }
     } catch (InvalidNameException | CertificateParsingException e) {
-      LOG.warn("not all names of a certificate can be read: subject={}", subject, e);
+      LOG.warn("failed to parse some names of a certificate: subject={}", subject, e);
     }
     return names;
   }

@@ -5,15 +5,18 @@ import java.util.Arrays;
 import java.util.HexFormat;
 
 /**
- * The addresses that one client may have: a single IPv4 address, or an IPv6 network. Immutable.
+ * The address range that is treated as one client: a single IPv4 address, or an IPv6 /64 network.
+ * Immutable.
  *
- * @param prefix the bytes that all its addresses begin with, in hexadecimal digits
+ * @param prefix the leading bytes common to all addresses in the range, hex-encoded
  */
 public record ClientSubnet(String prefix) {
-  /** One subscriber may have all IPv6 addresses with the same first 8 bytes. */
+  /**
+   * The length of a /64 prefix. A single subscriber may control all IPv6 addresses that share one.
+   */
   private static final int PREFIX_BYTES = 8;
 
-  /** Returns the network of an address. */
+  /** Returns the subnet that contains the address. */
   public static ClientSubnet of(InetAddress address) {
     byte[] bytes = address.getAddress();
     return new ClientSubnet(

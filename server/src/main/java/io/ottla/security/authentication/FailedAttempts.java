@@ -8,15 +8,15 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Counts the wrong credentials that come from each address, so that guessing becomes slow. An
- * address is forgotten after a minute without a failure. Thread-safe.
+ * Counts failed authentication attempts per client address, to slow down brute-force attacks with
+ * exponential backoff. A count expires after one minute without failures. Thread-safe.
  *
- * <p>Right credentials are never slowed down, as many callers may share an address.
+ * <p>Successful attempts are never delayed, because many clients may share an address.
  */
 public final class FailedAttempts {
-  private static final int FREE = 10;
-  private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
-  private static final Duration LONGEST_PAUSE = Duration.ofSeconds(5);
+  private static final int FAILURES_WITHOUT_DELAY = 10;
+  private static final Duration INITIAL_DELAY = Duration.ofMillis(100);
+  private static final Duration MAX_DELAY = Duration.ofSeconds(5);
   private static final int MAX_DOUBLINGS = 6;
   private static final int MAX_ADDRESSES = 10_000;
 
@@ -35,13 +35,20 @@ public final class FailedAttempts {
             .build();
   }
 
-  /** Notes a failure, and returns the time that its answer should wait. */
-  public Duration pauseAfterFailure(InetAddress from) {
-    int count = failures.get(ClientSubnet.of(from), _ -> new AtomicInteger()).incrementAndGet();
-    if (count <= FREE) {
+  /**
+   * Records a failed attempt.
+   *
+   * @return how long to delay the error response: zero for the first ten failures, then doubling
+   *     from 100 ms up to 5 s
+   */
+  public Duration recordFailure(InetAddress address) {
+    int count = failures.get(ClientSubnet.of(address), _ -> new AtomicInteger()).incrementAndGet();
+    if (count <= FAILURES_WITHOUT_DELAY) {
       return Duration.ZERO;
     }
-    Duration pause = FIRST_PAUSE.multipliedBy(1L << Math.min(count - FREE - 1, MAX_DOUBLINGS));
-    return pause.compareTo(LONGEST_PAUSE) < 0 ? pause : LONGEST_PAUSE;
+    Duration delay =
+        INITIAL_DELAY.multipliedBy(
+            1L << Math.min(count - FAILURES_WITHOUT_DELAY - 1, MAX_DOUBLINGS));
+    return delay.compareTo(MAX_DELAY) < 0 ? delay : MAX_DELAY;
   }
 }

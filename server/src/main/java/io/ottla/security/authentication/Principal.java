@@ -4,28 +4,29 @@ import io.ottla.security.authorization.Permissions;
 import java.util.regex.Pattern;
 
 /**
- * A caller that is known by its credentials. Immutable.
+ * The identity of an authenticated client. Immutable.
  *
- * @param name the name for logs and messages, without control characters
- * @param limits what the caller may use in a second
- * @param credentialId the part of the credentials by which their validity is checked again; no
- *     secret
- * @param authentication how the caller is known
+ * @param name the name used in logs and messages; contains no control characters
+ * @param limits the rate and concurrency limits of this principal
+ * @param credentialId the non-secret part of the credentials, used to revalidate them
+ * @param authentication the method by which the client was authenticated
  */
 public record Principal(
     String name,
-    Permissions rights,
+    Permissions permissions,
     RateLimits limits,
     String credentialId,
     Authentication authentication) {
-  private static final Pattern CONTROL = Pattern.compile("[\\p{IsControl}\\u2028\\u2029]");
+  private static final Pattern CONTROL_CHARS = Pattern.compile("[\\p{IsControl}\\u2028\\u2029]");
 
-  /** Everybody who reaches a server without authentication. */
-  public static final Principal ANYBODY =
+  /** The principal of every client when authentication is disabled. It has all permissions. */
+  public static final Principal ANONYMOUS =
       new Principal("anybody", Permissions.ALL, RateLimits.NONE, "", Authentication.NONE);
 
-  /** Replaces control characters in the name, as some identity providers let users choose it. */
+  /**
+   * Replaces control characters in the name, because some identity providers let users choose it.
+   */
   public Principal {
-    name = CONTROL.matcher(name).replaceAll("?");
+    name = CONTROL_CHARS.matcher(name).replaceAll("?");
   }
 }

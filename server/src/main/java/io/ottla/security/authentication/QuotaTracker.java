@@ -7,14 +7,15 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Measures what one caller uses against its limits, over all its connections. Thread-safe.
+ * Tracks one principal's usage against its {@link RateLimits}, across all of its connections.
+ * Thread-safe.
  *
- * <p>Each limit is a bucket with the amount of one second, which fills continuously. Bytes are
- * counted when they have passed, so a bucket may owe some. Then the caller waits until it owes
- * nothing.
+ * <p>Each rate limit is a token bucket that holds one second's allowance and refills continuously.
+ * Bytes are charged after they have been transferred, so a bucket's balance can become negative.
+ * The principal is then throttled until the balance has recovered.
  */
 public final class QuotaTracker {
-  /** The meter of callers without limits. */
+  /** The tracker for principals without limits. It never throttles. */
   public static final QuotaTracker UNLIMITED =
       new QuotaTracker(RateLimits.NONE, TimeMeter.SYSTEM_NANOTIME);
 
@@ -26,13 +27,13 @@ public final class QuotaTracker {
     this(limits, TimeMeter.SYSTEM_NANOTIME);
   }
 
-  QuotaTracker(RateLimits limits, TimeMeter time) {
-    this.requests = bucket(limits.requests(), time);
-    this.receivedBytes = bucket(limits.receivedBytes(), time);
-    this.sentBytes = bucket(limits.sentBytes(), time);
+  QuotaTracker(RateLimits limits, TimeMeter timeMeter) {
+    this.requests = newBucket(limits.requests(), timeMeter);
+    this.receivedBytes = newBucket(limits.receivedBytes(), timeMeter);
+    this.sentBytes = newBucket(limits.sentBytes(), timeMeter);
   }
 
-  private static Optional<Bucket> bucket(OptionalLong perSecond, TimeMeter time) {
+  private static Optional<Bucket> newBucket(OptionalLong perSecond, TimeMeter timeMeter) {
     return perSecond.isEmpty()
         ? Optional.empty()
         : Optional.of(
@@ -42,41 +43,46 @@ public final class QuotaTracker {
                         limit
                             .capacity(perSecond.getAsLong())
                             .refillGreedy(perSecond.getAsLong(), Duration.ofSeconds(1)))
-                .withCustomTimePrecision(time)
+                .withCustomTimePrecision(timeMeter)
                 .build());
   }
 
-  /** Counts a request. Returns the time after which it may come again; zero if it may go on. */
-  public Duration request() {
-    Duration wait = longer(owed(receivedBytes), owed(sentBytes));
-    if (!wait.isZero() || requests.isEmpty()) {
-      return wait;
+  /**
+   * Charges one request, unless a quota is exhausted. Does not block.
+   *
+   * @return zero if the request may proceed, otherwise how long the client should wait before
+   *     retrying
+   */
+  public Duration tryAcquireRequest() {
+    Duration throttleTime = max(timeUntilAvailable(receivedBytes), timeUntilAvailable(sentBytes));
+    if (!throttleTime.isZero() || requests.isEmpty()) {
+      return throttleTime;
     }
     return Duration.ofNanos(
         requests.get().tryConsumeAndReturnRemaining(1).getNanosToWaitForRefill());
   }
 
-  private static Duration owed(Optional<Bucket> bucket) {
+  private static Duration timeUntilAvailable(Optional<Bucket> bucket) {
     return bucket.isEmpty()
         ? Duration.ZERO
         : Duration.ofNanos(bucket.get().estimateAbilityToConsume(1).getNanosToWaitForRefill());
   }
 
-  private static Duration longer(Duration one, Duration other) {
-    return one.compareTo(other) > 0 ? one : other;
+  private static Duration max(Duration first, Duration second) {
+    return first.compareTo(second) > 0 ? first : second;
   }
 
-  /** Counts bytes of a body. Returns the time to wait before more are read. */
-  public Duration received(long bytes) {
-    return used(receivedBytes, bytes);
+  /** Records bytes of a request body, and returns how long to wait before reading more. */
+  public Duration recordReceived(long bytes) {
+    return consume(receivedBytes, bytes);
   }
 
-  /** Counts bytes of an answer. Returns the time to wait before more are sent. */
-  public Duration sent(long bytes) {
-    return used(sentBytes, bytes);
+  /** Records bytes of a response, and returns how long to wait before sending more. */
+  public Duration recordSent(long bytes) {
+    return consume(sentBytes, bytes);
   }
 
-  private static Duration used(Optional<Bucket> bucket, long bytes) {
+  private static Duration consume(Optional<Bucket> bucket, long bytes) {
     return bucket.isEmpty() || bytes <= 0
         ? Duration.ZERO
         : Duration.ofNanos(bucket.get().consumeIgnoringRateLimits(bytes));

@@ -3,46 +3,50 @@ package io.ottla.security.authentication;
 import java.util.OptionalLong;
 
 /**
- * The amounts that a caller may use in a second, and at once; empty for no limit. Immutable.
+ * The rate and concurrency limits of a principal. An empty value means unlimited. Immutable.
  *
- * @param requests the number of requests in a second, at least 1
- * @param receivedBytes the bytes of request bodies in a second, at least 1,024
- * @param sentBytes the bytes of answers in a second, at least 1,024
- * @param requestsAtOnce the number of requests under way, open streams included, at least 1
+ * @param requests requests per second, at least 1
+ * @param receivedBytes request body bytes per second, at least 1,024
+ * @param sentBytes response bytes per second, at least 1,024
+ * @param concurrentRequests requests in flight, including open streams, at least 1
  */
 public record RateLimits(
     OptionalLong requests,
     OptionalLong receivedBytes,
     OptionalLong sentBytes,
-    OptionalLong requestsAtOnce) {
+    OptionalLong concurrentRequests) {
   /** No limits. */
   public static final RateLimits NONE =
       new RateLimits(OptionalLong.empty(), OptionalLong.empty(), OptionalLong.empty());
 
-  private static final long LEAST_BYTES = 1024;
+  private static final long MIN_BYTES_PER_SECOND = 1024;
 
-  /** Checks the bounds. */
+  /**
+   * Validates the limits.
+   *
+   * @throws IllegalArgumentException if a limit is below its minimum
+   */
   public RateLimits {
-    check("requests", requests, 1);
-    check("received bytes", receivedBytes, LEAST_BYTES);
-    check("sent bytes", sentBytes, LEAST_BYTES);
-    if (requestsAtOnce.isPresent() && requestsAtOnce.getAsLong() < 1) {
-      throw new IllegalArgumentException("a limit of requests at once is at least 1");
+    requireAtLeast("requests", requests, 1);
+    requireAtLeast("received bytes", receivedBytes, MIN_BYTES_PER_SECOND);
+    requireAtLeast("sent bytes", sentBytes, MIN_BYTES_PER_SECOND);
+    if (concurrentRequests.isPresent() && concurrentRequests.getAsLong() < 1) {
+      throw new IllegalArgumentException("the limit on concurrent requests must be at least 1");
     }
   }
 
-  /** Creates limits of the amounts in a second alone. */
+  /** Creates rate limits without a concurrency limit. */
   public RateLimits(OptionalLong requests, OptionalLong receivedBytes, OptionalLong sentBytes) {
     this(requests, receivedBytes, sentBytes, OptionalLong.empty());
   }
 
-  private static void check(String what, OptionalLong limit, long least) {
-    if (limit.isPresent() && limit.getAsLong() < least) {
+  private static void requireAtLeast(String name, OptionalLong limit, long min) {
+    if (limit.isPresent() && limit.getAsLong() < min) {
       throw new IllegalArgumentException(
-          "a limit of "
-              + what
-              + " in a second is at least "
-              + least
+          "the limit on "
+              + name
+              + " per second must be at least "
+              + min
               + ", not "
               + limit.getAsLong());
     }

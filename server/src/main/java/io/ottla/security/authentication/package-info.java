@@ -1,4 +1,7 @@
-/** Callers: who they are, how they show it, and what becomes of those who fail to. */
+/**
+ * Client authentication: principals and their credentials, per-principal quotas, and throttling of
+ * failed attempts.
+ */
 @NullMarked
 package io.ottla.security.authentication;
 

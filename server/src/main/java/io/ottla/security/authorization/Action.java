@@ -2,11 +2,13 @@ package io.ottla.security.authorization;
 
 import java.util.Locale;
 
-/** An action that needs a right. */
+/** An action that requires a permission. */
 public enum Action {
-  /** Seeing clusters, topics and consumer groups: settings, offsets and lag, but no events. */
+  /**
+   * Viewing the settings, offsets and lag of clusters, topics and consumer groups, but not events.
+   */
   DESCRIBE,
-  /** Reading a topic's events, alone or in a consumer group, and committing offsets. */
+  /** Reading a topic's events, with or without a consumer group, and committing offsets. */
   CONSUME,
   /** Appending events to a topic. */
   PRODUCE,
@@ -15,17 +17,19 @@ public enum Action {
   /** Managing tokens. */
   ADMINISTER;
 
-  /** Returns whether a grant can name this action. The others come with a role only. */
+  /**
+   * Returns whether this action can appear in a {@link Grant}. The other actions require a role.
+   */
   public boolean isGrantable() {
     return compareTo(PRODUCE) <= 0;
   }
 
-  /** Returns whether who may do this action may also do the other one. */
-  boolean includes(Action other) {
+  /** Returns whether permission for this action implies permission for the other. */
+  boolean implies(Action other) {
     return this == other || other == DESCRIBE;
   }
 
-  /** The name of this action in grants and messages. */
+  /** Returns the lowercase name that is used in grants and messages. */
   public String text() {
     return name().toLowerCase(Locale.ROOT);
   }

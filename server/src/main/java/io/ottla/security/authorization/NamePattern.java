@@ -1,23 +1,26 @@
 package io.ottla.security.authorization;
 
 /**
- * A pattern of names: one name exactly, or all names with a prefix if it ends with {@code *}.
- * Immutable.
+ * A pattern that matches one exact name, or a name prefix if it ends with {@code *}. Immutable.
  *
- * @param text the pattern as it was written, such as {@code orders-*}
+ * @param text the pattern, such as {@code orders-*}; 1 to 250 characters
  */
 public record NamePattern(String text) {
-  /** The pattern of all names. */
+  /** Matches every name. */
   static final NamePattern ANY = new NamePattern("*");
 
   private static final int MAX_CHARS = 250;
 
-  /** Checks the pattern. */
+  /**
+   * Validates the pattern.
+   *
+   * @throws IllegalArgumentException if it is empty, is too long or has a {@code *} before its end
+   */
   public NamePattern {
     int star = text.indexOf('*');
     if (text.isEmpty() || text.length() > MAX_CHARS || (star >= 0 && star < text.length() - 1)) {
       throw new IllegalArgumentException(
-          "a pattern is a name, or the beginning of names and then \"*\", not \"" + text + "\"");
+          "a pattern must be a name, or a prefix followed by \"*\", not \"" + text + "\"");
     }
   }
 

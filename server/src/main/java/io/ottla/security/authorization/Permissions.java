@@ -11,70 +11,76 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * All rights of one caller. What they do not allow is forbidden. Immutable.
+ * The permissions of a principal. Anything that is not explicitly allowed is denied. Immutable.
  *
- * @param role a role, whose rights hold for everything
- * @param grants rights on some topics and groups
+ * @param role an optional role, which applies to all resources
+ * @param grants permissions on specific topics and groups
  */
 public record Permissions(Optional<Role> role, List<Grant> grants) {
-  /** The rights to do everything. */
+  /** Allows every action. */
   public static final Permissions ALL = of(Role.ADMIN);
 
-  /** No rights. */
+  /** Allows no action. */
   public static final Permissions NONE = of(List.of());
 
   public Permissions {
     grants = List.copyOf(grants);
   }
 
-  /** Returns the rights of a role. */
+  /** Returns permissions that consist of a role only. */
   public static Permissions of(Role role) {
     return new Permissions(Optional.of(role), List.of());
   }
 
-  /** Returns the rights of these grants. */
+  /** Returns permissions that consist of grants only. */
   public static Permissions of(List<Grant> grants) {
     return new Permissions(Optional.empty(), grants);
   }
 
   /**
-   * Reads a role, grants, or both, with spaces between them: {@code produce:orders consume:*}.
-   * Throws an {@link IllegalArgumentException} that says what is wrong.
+   * Parses a whitespace-separated list of roles and grants, such as {@code produce:orders
+   * consume:*}.
+   *
+   * @throws IllegalArgumentException if the text is malformed; the message is suitable for users
    */
   public static Permissions parse(String text) {
     return Arrays.stream(text.strip().split("\\s+"))
-        .map(each -> each.indexOf(':') < 0 ? of(Role.parse(each)) : of(List.of(Grant.parse(each))))
-        .reduce(NONE, Permissions::and);
-  }
-
-  /** Returns the rights of all these names together; those that are not listed have none. */
-  public static Permissions ofNames(Collection<String> names, Map<String, Permissions> listed) {
-    return names.stream()
-        .distinct()
-        .map(name -> listed.getOrDefault(name, NONE))
-        .reduce(NONE, Permissions::and);
-  }
-
-  /** Returns these and the other rights together. */
-  public Permissions and(Permissions other) {
-    List<Grant> all = new ArrayList<>(grants);
-    all.addAll(other.grants);
-    return new Permissions(
-        Stream.concat(role.stream(), other.role.stream()).min(Role::compareTo), all);
-  }
-
-  /** Returns whether the action is allowed on anything at all. */
-  public boolean allow(Action action) {
-    return allow(action, Optional.empty(), Optional.empty(), Optional.empty());
+        .map(item -> item.indexOf(':') < 0 ? of(Role.parse(item)) : of(List.of(Grant.parse(item))))
+        .reduce(NONE, Permissions::union);
   }
 
   /**
-   * Returns whether the action is allowed with these names together. An absent name stands for any
-   * one.
+   * Returns the union of the permissions of the given names. Names that are not in the map are
+   * ignored.
    */
-  public boolean allow(
+  public static Permissions ofNames(
+      Collection<String> names, Map<String, Permissions> permissionsByName) {
+    return names.stream()
+        .distinct()
+        .map(name -> permissionsByName.getOrDefault(name, NONE))
+        .reduce(NONE, Permissions::union);
+  }
+
+  /** Returns the union of both sets of permissions: all grants and the more privileged role. */
+  public Permissions union(Permissions other) {
+    List<Grant> mergedGrants = new ArrayList<>(grants);
+    mergedGrants.addAll(other.grants);
+    return new Permissions(
+        Stream.concat(role.stream(), other.role.stream()).min(Role::compareTo), mergedGrants);
+  }
+
+  /** Returns whether the action is allowed on at least one resource. */
+  public boolean allows(Action action) {
+    return allows(action, Optional.empty(), Optional.empty(), Optional.empty());
+  }
+
+  /**
+   * Returns whether the role or a single grant allows the action on this combination of cluster,
+   * topic and group. An empty name is not checked.
+   */
+  public boolean allows(
       Action action, Optional<String> cluster, Optional<String> topic, Optional<String> group) {
-    if (allowByRole(action)) {
+    if (roleAllows(action)) {
       return true;
     }
     for (Grant grant : grants) {
@@ -85,14 +91,17 @@ public record Permissions(Optional<Role> role, List<Grant> grants) {
     return false;
   }
 
-  /** Returns whether the action is allowed on everything. */
-  public boolean allowEverywhere(Action action) {
-    return allowByRole(action) || grants.stream().anyMatch(grant -> grant.coversEverything(action));
+  /** Returns whether the action is allowed on all resources. */
+  public boolean allowsEverywhere(Action action) {
+    return roleAllows(action) || grants.stream().anyMatch(grant -> grant.coversEverything(action));
   }
 
-  /** Returns whether a producer may use this transactional id, and so fence others that use it. */
-  public boolean allowTransactionalId(String cluster, String id) {
-    return allowByRole(Action.PRODUCE)
+  /**
+   * Returns whether a producer may use the transactional id, and thereby fence other producers that
+   * use it.
+   */
+  public boolean allowsTransactionalId(String cluster, String id) {
+    return roleAllows(Action.PRODUCE)
         || grants.stream()
             .anyMatch(
                 grant ->
@@ -101,26 +110,31 @@ public record Permissions(Optional<Role> role, List<Grant> grants) {
                         && grant.group().matches(id));
   }
 
-  private boolean allowByRole(Action action) {
+  private boolean roleAllows(Action action) {
     return role.isPresent() && role.get().allows(action);
   }
 
-  /** The text from which the same rights are read. */
+  /** Returns the role and grants in the format that {@link #parse} accepts. */
   @Override
   public String toString() {
     return Stream.concat(role.stream().map(Role::text), grants.stream().map(Grant::toString))
         .collect(Collectors.joining(" "));
   }
 
-  /** A set of rights on everything. A role has all rights of those that follow it. */
+  /**
+   * A predefined set of permissions on all resources. Roles are declared from most to least
+   * privileged, and each includes those after it.
+   */
   public enum Role {
     /** All actions. */
     ADMIN,
-    /** All actions but those on tokens. */
+    /** All actions except token management. */
     OPERATOR;
 
     /**
-     * Returns the role of that name. Throws an {@link IllegalArgumentException} if there is none.
+     * Returns the role with the given lowercase name.
+     *
+     * @throws IllegalArgumentException if there is no such role
      */
     public static Role parse(String name) {
       return Arrays.stream(values())
@@ -129,14 +143,14 @@ public record Permissions(Optional<Role> role, List<Grant> grants) {
           .orElseThrow(
               () ->
                   new IllegalArgumentException(
-                      "a role is admin or operator, not \"" + name + "\""));
+                      "a role must be admin or operator, not \"" + name + "\""));
     }
 
     boolean allows(Action action) {
       return this == ADMIN || action != Action.ADMINISTER;
     }
 
-    /** The name of this role in files and messages. */
+    /** Returns the lowercase name that is used in files and messages. */
     public String text() {
       return name().toLowerCase(Locale.ROOT);
     }

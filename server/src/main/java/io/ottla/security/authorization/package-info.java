@@ -1,4 +1,7 @@
-/** Rights: which actions a caller may do on which clusters, topics and consumer groups. */
+/**
+ * Authorization: which actions a principal may perform on which clusters, topics and consumer
+ * groups.
+ */
 @NullMarked
 package io.ottla.security.authorization;
 

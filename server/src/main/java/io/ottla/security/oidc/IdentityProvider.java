@@ -31,17 +31,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Knows callers by the JSON Web Tokens of an identity provider. A token counts if one of the
- * provider's keys has signed it, and if it names the issuer, this server as its audience, and an
- * end that is not over. Thread-safe.
+ * Authenticates clients by the JSON Web Tokens of an identity provider. A token is accepted if it
+ * is signed with one of the provider's keys, has the configured issuer and audience, and has not
+ * expired. Thread-safe.
  *
- * <p>Keys are kept for five minutes, and for an hour if the provider gives no answer. The first
- * caller after that waits for them, for ten seconds at most.
+ * <p>Keys are cached for five minutes, or for up to an hour while the provider is unreachable. The
+ * first request after they expire blocks for at most ten seconds while they are fetched.
  */
 public final class IdentityProvider implements Authenticator {
   private static final Logger LOG = LoggerFactory.getLogger(IdentityProvider.class);
-  private static final Duration OUTAGE = Duration.ofHours(1);
-  private static final int MAX_KNOWN = 10_000;
+  private static final Duration OUTAGE_TOLERANCE = Duration.ofHours(1);
+  private static final int MAX_CACHED_TOKENS = 10_000;
   private static final int MAX_TOKEN_CHARS = 16 * 1024;
 
   private static final Set<JWSAlgorithm> ALGORITHMS = new HashSet<>();
@@ -55,26 +55,29 @@ public final class IdentityProvider implements Authenticator {
   private final InstantSource clock;
   private final DefaultJWTProcessor<SecurityContext> processor = new DefaultJWTProcessor<>();
 
-  /** The callers of tokens that were verified, so that not every request costs a signature. */
-  private final Cache<String, Principal> known =
-      Caffeine.newBuilder().maximumSize(MAX_KNOWN).expireAfterWrite(Duration.ofMinutes(5)).build();
+  /** Cache of verified tokens, which avoids a signature check per request. */
+  private final Cache<String, Principal> verifiedTokens =
+      Caffeine.newBuilder()
+          .maximumSize(MAX_CACHED_TOKENS)
+          .expireAfterWrite(Duration.ofMinutes(5))
+          .build();
 
   public IdentityProvider(ProviderConfig config, InstantSource clock) {
     this.config = config;
     this.clock = clock;
     JWKSource<SecurityContext> keys =
-        JWKSourceBuilder.create(new ProviderKeys(config.issuer(), config.keys()))
-            .outageTolerant(OUTAGE.toMillis())
+        JWKSourceBuilder.create(new ProviderKeys(config.issuer(), config.jwksLocation()))
+            .outageTolerant(OUTAGE_TOLERANCE.toMillis())
             .build();
     processor.setJWSKeySelector(new JWSVerificationKeySelector<>(ALGORITHMS, keys));
     processor.setJWTClaimsSetVerifier(
-        new Verifier(
+        new ClaimsVerifier(
             config.audience(), new JWTClaimsSet.Builder().issuer(config.issuer()).build()));
   }
 
-  private final class Verifier extends DefaultJWTClaimsVerifier<SecurityContext> {
-    Verifier(String audience, JWTClaimsSet exact) {
-      super(audience, exact, Set.of("sub", "exp"));
+  private final class ClaimsVerifier extends DefaultJWTClaimsVerifier<SecurityContext> {
+    ClaimsVerifier(String audience, JWTClaimsSet exactMatchClaims) {
+      super(audience, exactMatchClaims, Set.of("sub", "exp"));
     }
 
     @Override
@@ -88,34 +91,34 @@ public final class IdentityProvider implements Authenticator {
     if (credentials.length() > MAX_TOKEN_CHARS || credentials.indexOf('.') < 0) {
       return Optional.empty();
     }
-    Principal before = known.getIfPresent(credentials);
-    if (before != null) {
-      return isValid(before) ? Optional.of(before) : Optional.empty();
+    Principal cached = verifiedTokens.getIfPresent(credentials);
+    if (cached != null) {
+      return isValid(cached) ? Optional.of(cached) : Optional.empty();
     }
     try {
-      Principal principal = principal(processor.process(credentials, null));
-      known.put(credentials, principal);
-      return Optional.of(principal).filter(this::isValid); // the library allows a minute more
+      Principal principal = toPrincipal(processor.process(credentials, null));
+      verifiedTokens.put(credentials, principal);
+      return Optional.of(principal).filter(this::isValid); // Nimbus allows 60 s of clock skew
     } catch (ParseException | BadJOSEException e) {
-      LOG.debug("token refused: issuer={}", config.issuer(), e);
+      LOG.debug("token rejected: issuer={}", config.issuer(), e);
     } catch (JOSEException e) {
-      LOG.warn("tokens cannot be checked: issuer={} reason={}", config.issuer(), e.getMessage());
+      LOG.warn("failed to verify token: issuer={} reason={}", config.issuer(), e.getMessage());
     }
     return Optional.empty();
   }
 
-  private Principal principal(JWTClaimsSet claims) {
-    Instant end = claims.getExpirationTime().toInstant();
+  private Principal toPrincipal(JWTClaimsSet claims) {
+    Instant expiresAt = claims.getExpirationTime().toInstant();
     return new Principal(
         claims.getSubject(),
-        Permissions.ofNames(values(claims.getClaim(config.claim())), config.rights()),
+        Permissions.ofNames(claimValues(claims.getClaim(config.claim())), config.permissions()),
         RateLimits.NONE,
-        Long.toString(end.getEpochSecond()),
+        Long.toString(expiresAt.getEpochSecond()),
         Authentication.PROVIDER);
   }
 
-  /** Returns the values of a claim: a list, or one text with spaces between them. */
-  private static List<String> values(Object claim) {
+  /** Returns the values of a claim, which is either a list or a space-separated string. */
+  private static List<String> claimValues(Object claim) {
     return switch (claim) {
       case null -> List.of();
       case Collection<?> list -> list.stream().map(String::valueOf).toList();
@@ -126,10 +129,10 @@ public final class IdentityProvider implements Authenticator {
   @Override
   public boolean isValid(Principal principal) {
     try {
-      Instant end = Instant.ofEpochSecond(Long.parseLong(principal.credentialId()));
-      return clock.instant().isBefore(end);
+      Instant expiresAt = Instant.ofEpochSecond(Long.parseLong(principal.credentialId()));
+      return clock.instant().isBefore(expiresAt);
     } catch (NumberFormatException e) {
-      return false; // it came with other credentials
+      return false; // the principal belongs to another authenticator
     }
   }
 }

@@ -6,27 +6,31 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The settings of an identity provider. Immutable.
+ * The configuration of an identity provider. Immutable.
  *
- * @param issuer the provider's URL, exactly as its tokens name it
- * @param audience the name by which the provider's tokens mean this server
- * @param keys a file or URL with the provider's public keys (a JWK set); empty to ask the issuer
- *     for it (OpenID Connect Discovery 1.0)
- * @param claim the claim that lists what a caller is, such as {@code groups}
- * @param rights the rights of each value of that claim
+ * @param issuer the provider's URL, exactly as it appears in the {@code iss} claim
+ * @param audience the value of the {@code aud} claim that identifies this server
+ * @param jwksLocation the file or URL of the provider's public keys (a JWK set); empty to discover
+ *     it from the issuer (OpenID Connect Discovery 1.0)
+ * @param claim the claim whose values are mapped to permissions, such as {@code groups}
+ * @param permissions the permissions for each value of that claim
  */
 public record ProviderConfig(
     String issuer,
     String audience,
-    Optional<String> keys,
+    Optional<String> jwksLocation,
     String claim,
-    Map<String, Permissions> rights) {
-  /** Checks the URL. */
+    Map<String, Permissions> permissions) {
+  /**
+   * Validates the issuer.
+   *
+   * @throws IllegalArgumentException if it is not a URL with a host
+   */
   public ProviderConfig {
     URI uri = URI.create(issuer);
     if (uri.getHost() == null) {
-      throw new IllegalArgumentException("an issuer is a URL, not " + issuer);
+      throw new IllegalArgumentException("the issuer must be a URL, not " + issuer);
     }
-    rights = Map.copyOf(rights);
+    permissions = Map.copyOf(permissions);
   }
 }

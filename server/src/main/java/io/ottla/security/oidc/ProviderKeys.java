@@ -20,22 +20,22 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Reads a provider's public keys from a file or over HTTP. Thread-safe. */
+/** Loads an identity provider's public keys (a JWK set) from a file or over HTTP. Thread-safe. */
 final class ProviderKeys implements JWKSetSource<SecurityContext> {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
-  private static final int OK = 200;
+  private static final int HTTP_OK = 200;
 
   private final String issuer;
-  private final Optional<String> place;
+  private final Optional<String> jwksLocation;
   private final HttpClient client =
       HttpClient.newBuilder()
           .connectTimeout(TIMEOUT)
           .followRedirects(HttpClient.Redirect.NORMAL)
           .build();
 
-  ProviderKeys(String issuer, Optional<String> place) {
+  ProviderKeys(String issuer, Optional<String> jwksLocation) {
     this.issuer = issuer;
-    this.place = place;
+    this.jwksLocation = jwksLocation;
   }
 
   @Override
@@ -43,36 +43,37 @@ final class ProviderKeys implements JWKSetSource<SecurityContext> {
       JWKSetCacheRefreshEvaluator refresh, long nowMs, @Nullable SecurityContext context)
       throws KeySourceException {
     try {
-      return JWKSet.parse(text(place.isPresent() ? place.get() : placeFromIssuer()));
+      return JWKSet.parse(load(jwksLocation.isPresent() ? jwksLocation.get() : discoverJwksUri()));
     } catch (IOException | ParseException | JacksonException | IllegalArgumentException e) {
-      throw new KeySourceException("keys of " + issuer + " cannot be read: " + e.getMessage(), e);
+      throw new KeySourceException("cannot load the keys of " + issuer + ": " + e.getMessage(), e);
     }
   }
 
-  private String placeFromIssuer() throws IOException {
+  private String discoverJwksUri() throws IOException {
     String slash = issuer.endsWith("/") ? "" : "/";
-    String about = fetch(URI.create(issuer + slash + ".well-known/openid-configuration"));
-    return JsonMapper.shared().readTree(about).required("jwks_uri").asString();
+    String discoveryDocument =
+        fetch(URI.create(issuer + slash + ".well-known/openid-configuration"));
+    return JsonMapper.shared().readTree(discoveryDocument).required("jwks_uri").asString();
   }
 
-  private String text(String from) throws IOException {
-    return from.startsWith("https://") || from.startsWith("http://")
-        ? fetch(URI.create(from))
-        : Files.readString(Path.of(from));
+  private String load(String location) throws IOException {
+    return location.startsWith("https://") || location.startsWith("http://")
+        ? fetch(URI.create(location))
+        : Files.readString(Path.of(location));
   }
 
   private String fetch(URI url) throws IOException {
     try {
-      HttpResponse<String> answer =
+      HttpResponse<String> response =
           client.send(
               HttpRequest.newBuilder(url).timeout(TIMEOUT).build(), BodyHandlers.ofString());
-      if (answer.statusCode() != OK) {
-        throw new IOException(url + " answered with status " + answer.statusCode());
+      if (response.statusCode() != HTTP_OK) {
+        throw new IOException(url + " responded with status " + response.statusCode());
       }
-      return answer.body();
+      return response.body();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IOException("interrupted while asking " + url, e);
+      throw new IOException("interrupted while fetching " + url, e);
     }
   }
 

@@ -1,4 +1,7 @@
-/** Identity providers: callers who show a JSON Web Token (RFC 7519) that a provider has signed. */
+/**
+ * Authentication with JSON Web Tokens (RFC 7519) that are signed by an OpenID Connect identity
+ * provider.
+ */
 @NullMarked
 package io.ottla.security.oidc;
 

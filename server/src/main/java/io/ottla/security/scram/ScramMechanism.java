@@ -10,60 +10,64 @@ import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 import javax.crypto.spec.SecretKeySpec;
 
-/** A variant of SCRAM, with its hash function. */
+/** A SCRAM mechanism and its hash function. */
 public enum ScramMechanism {
   /** SCRAM-SHA-256 (RFC 7677). */
   SHA_256("SCRAM-SHA-256", "SHA-256", "HmacSHA256", 256),
   /** SCRAM-SHA-512. */
   SHA_512("SCRAM-SHA-512", "SHA-512", "HmacSHA512", 512);
 
-  private final String text;
-  private final String hash;
-  private final String hmac;
-  private final int bits;
+  private final String mechanismName;
+  private final String hashAlgorithm;
+  private final String hmacAlgorithm;
+  private final int keyBits;
 
-  ScramMechanism(String text, String hash, String hmac, int bits) {
-    this.text = text;
-    this.hash = hash;
-    this.hmac = hmac;
-    this.bits = bits;
+  ScramMechanism(String mechanismName, String hashAlgorithm, String hmacAlgorithm, int keyBits) {
+    this.mechanismName = mechanismName;
+    this.hashAlgorithm = hashAlgorithm;
+    this.hmacAlgorithm = hmacAlgorithm;
+    this.keyBits = keyBits;
   }
 
-  /** The name by which clients ask for this mechanism. */
-  public String text() {
-    return text;
+  /** Returns the SASL mechanism name, such as {@code SCRAM-SHA-256}. */
+  public String mechanismName() {
+    return mechanismName;
   }
 
-  /** Returns the mechanism with this name; empty if there is none. */
-  public static Optional<ScramMechanism> find(String text) {
-    return Arrays.stream(values()).filter(each -> each.text.equals(text)).findAny();
+  /** Returns the mechanism with the given SASL name, or empty if it is not supported. */
+  public static Optional<ScramMechanism> find(String mechanismName) {
+    return Arrays.stream(values())
+        .filter(mechanism -> mechanism.mechanismName.equals(mechanismName))
+        .findAny();
   }
 
   byte[] hash(byte[] bytes) {
     try {
-      return MessageDigest.getInstance(hash).digest(bytes);
+      return MessageDigest.getInstance(hashAlgorithm).digest(bytes);
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException(e); // every Java has it
+      throw new IllegalStateException(e); // available in every JDK
     }
   }
 
   byte[] hmac(byte[] key, byte[] bytes) {
     try {
-      Mac mac = Mac.getInstance(hmac);
-      mac.init(new SecretKeySpec(key, hmac));
+      Mac mac = Mac.getInstance(hmacAlgorithm);
+      mac.init(new SecretKeySpec(key, hmacAlgorithm));
       return mac.doFinal(bytes);
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException(e); // every Java has it
+      throw new IllegalStateException(e); // available in every JDK
     }
   }
 
-  /** Returns the salted secret, which takes {@code iterations} steps to compute. */
-  byte[] salted(String secret, byte[] salt, int iterations) {
+  /** Computes {@code SaltedPassword} (RFC 5802, section 3) with PBKDF2. */
+  byte[] saltedPassword(String secret, byte[] salt, int iterations) {
     try {
-      KeySpec spec = new PBEKeySpec(secret.toCharArray(), salt, iterations, bits);
-      return SecretKeyFactory.getInstance("PBKDF2With" + hmac).generateSecret(spec).getEncoded();
+      KeySpec spec = new PBEKeySpec(secret.toCharArray(), salt, iterations, keyBits);
+      return SecretKeyFactory.getInstance("PBKDF2With" + hmacAlgorithm)
+          .generateSecret(spec)
+          .getEncoded();
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException(e); // every Java has it
+      throw new IllegalStateException(e); // available in every JDK
     }
   }
 }

@@ -11,73 +11,91 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A verifier of a secret, which a server keeps to check it by SCRAM. Immutable.
+ * The credential that a server stores to verify a secret with SCRAM. Immutable.
  *
  * <pre>{@code
- * SCRAM-SHA-256$4096:<salt>$<stored key>:<server key>      (RFC 5803), the parts in Base64
+ * SCRAM-SHA-256$4096:<salt>$<stored key>:<server key>      RFC 5803; fields in Base64
  * }</pre>
  *
- * Who has a verifier cannot compute the secret. But who has it and also reads an exchange without
- * TLS can compute enough to pass for the caller.
+ * <p>The secret cannot be derived from the verifier. However, an attacker who has the verifier and
+ * also observes an exchange without TLS can impersonate the client.
  *
- * <p>The salt follows from the caller's name. Anybody is told the salt of a name, so it must be the
- * same whether or not the name exists, on each node and after each start. Secrets are random, and
- * need no random salt.
+ * <p>The salt is derived from the username. SCRAM reveals the salt to unauthenticated clients, so
+ * it must be the same whether or not the user exists, on every node and across restarts. Secrets
+ * are random, so they do not need a random salt.
  *
- * @param iterations the steps that each guess of the secret takes
+ * @param iterations the PBKDF2 iteration count
  */
 public record ScramVerifier(
     ScramMechanism mechanism, int iterations, String salt, String storedKey, String serverKey) {
-  /** The fewest steps that clients accept. Random secrets need no more. */
-  private static final int FEWEST_ITERATIONS = 4_096;
+  /** The lowest iteration count that clients accept, which is sufficient for random secrets. */
+  private static final int MIN_ITERATIONS = 4_096;
 
   private static final int SALT_BYTES = 16;
-  private static final String PART = "([A-Za-z0-9+/]+={0,2})";
-  private static final Pattern FORM =
-      Pattern.compile("(SCRAM-[A-Z0-9-]+)\\$(\\d{4,7}):" + PART + "\\$" + PART + ":" + PART);
+  private static final String BASE64_GROUP = "([A-Za-z0-9+/]+={0,2})";
+  private static final Pattern FORMAT =
+      Pattern.compile(
+          "(SCRAM-[A-Z0-9-]+)\\$(\\d{4,7}):"
+              + BASE64_GROUP
+              + "\\$"
+              + BASE64_GROUP
+              + ":"
+              + BASE64_GROUP);
 
-  /** Returns a new verifier of a secret, which has many random bits and only ASCII letters. */
+  /**
+   * Creates the verifier for a user's secret.
+   *
+   * @param secret a high-entropy secret that contains only ASCII characters
+   */
   public static ScramVerifier of(ScramMechanism mechanism, String name, String secret) {
-    byte[] salt = saltOf(mechanism, name);
-    byte[] salted = mechanism.salted(secret, salt, FEWEST_ITERATIONS);
-    byte[] clientKey = mechanism.hmac(salted, "Client Key".getBytes(US_ASCII));
-    byte[] serverKey = mechanism.hmac(salted, "Server Key".getBytes(US_ASCII));
+    byte[] salt = deriveSalt(mechanism, name);
+    byte[] saltedPassword = mechanism.saltedPassword(secret, salt, MIN_ITERATIONS);
+    byte[] clientKey = mechanism.hmac(saltedPassword, "Client Key".getBytes(US_ASCII));
+    byte[] serverKey = mechanism.hmac(saltedPassword, "Server Key".getBytes(US_ASCII));
     return new ScramVerifier(
         mechanism,
-        FEWEST_ITERATIONS,
+        MIN_ITERATIONS,
         encode(salt),
         encode(mechanism.hash(clientKey)),
         encode(serverKey));
   }
 
-  /** Returns a verifier that looks like that of a name, and for which nobody has a proof. */
-  public static ScramVerifier madeUp(ScramMechanism mechanism, String name) {
+  /**
+   * Creates a verifier that accepts no proof but has the salt of a real one, so that an exchange
+   * does not reveal whether the user exists.
+   */
+  public static ScramVerifier decoy(ScramMechanism mechanism, String name) {
     byte[] random = new byte[SALT_BYTES];
     new SecureRandom().nextBytes(random);
     String key = encode(mechanism.hash(mechanism.hash(random)));
     return new ScramVerifier(
-        mechanism, FEWEST_ITERATIONS, encode(saltOf(mechanism, name)), key, key);
+        mechanism, MIN_ITERATIONS, encode(deriveSalt(mechanism, name)), key, key);
   }
 
-  private static byte[] saltOf(ScramMechanism mechanism, String name) {
+  private static byte[] deriveSalt(ScramMechanism mechanism, String name) {
     return Arrays.copyOf(mechanism.hash(name.getBytes(UTF_8)), SALT_BYTES);
   }
 
-  /** Reads the text of a verifier. Throws an {@link IllegalArgumentException} if it is none. */
+  /**
+   * Parses a verifier in RFC 5803 format.
+   *
+   * @throws IllegalArgumentException if the text is malformed or the mechanism is unknown
+   */
   public static ScramVerifier parse(String text) {
-    Matcher parts = FORM.matcher(text);
-    if (!parts.matches()) {
-      throw new IllegalArgumentException("a verifier for SCRAM has another form");
+    Matcher matcher = FORMAT.matcher(text);
+    if (!matcher.matches()) {
+      throw new IllegalArgumentException("malformed SCRAM verifier");
     }
     ScramMechanism mechanism =
-        ScramMechanism.find(parts.group(1))
-            .orElseThrow(() -> new IllegalArgumentException("unknown: " + parts.group(1)));
+        ScramMechanism.find(matcher.group(1))
+            .orElseThrow(
+                () -> new IllegalArgumentException("unknown SCRAM mechanism: " + matcher.group(1)));
     return new ScramVerifier(
         mechanism,
-        Integer.parseInt(parts.group(2)),
-        parts.group(3),
-        parts.group(4),
-        parts.group(5));
+        Integer.parseInt(matcher.group(2)),
+        matcher.group(3),
+        matcher.group(4),
+        matcher.group(5));
   }
 
   private static String encode(byte[] bytes) {
@@ -89,31 +107,42 @@ public record ScramVerifier(
   }
 
   /**
-   * Returns whether a client knows the secret.
+   * Returns whether the client's proof is valid.
    *
-   * @param exchange all messages but the proof, as RFC 5802 puts them together
+   * @param authMessage the {@code AuthMessage} of RFC 5802: all messages so far, without the proof
    */
-  boolean isProof(byte[] proof, byte[] exchange) {
-    byte[] stored = decode(storedKey);
-    byte[] signature = mechanism.hmac(stored, exchange);
-    if (proof.length != signature.length) {
+  boolean verifyProof(byte[] proof, byte[] authMessage) {
+    byte[] storedKeyBytes = decode(storedKey);
+    byte[] clientSignature = mechanism.hmac(storedKeyBytes, authMessage);
+    if (proof.length != clientSignature.length) {
       return false;
     }
     byte[] clientKey = new byte[proof.length];
     for (int i = 0; i < proof.length; i++) {
-      clientKey[i] = (byte) (proof[i] ^ signature[i]);
+      clientKey[i] = (byte) (proof[i] ^ clientSignature[i]);
     }
-    return MessageDigest.isEqual(mechanism.hash(clientKey), stored);
+    return MessageDigest.isEqual(mechanism.hash(clientKey), storedKeyBytes);
   }
 
-  /** Returns the proof that the server has this verifier, in Base64. */
-  String serverSignature(byte[] exchange) {
-    return encode(mechanism.hmac(decode(serverKey), exchange));
+  /**
+   * Returns the Base64-encoded {@code ServerSignature}, which proves that the server has this
+   * verifier.
+   */
+  String serverSignature(byte[] authMessage) {
+    return encode(mechanism.hmac(decode(serverKey), authMessage));
   }
 
-  /** The text from which the same verifier is read. */
+  /** Returns this verifier in the format that {@link #parse} accepts. */
   @Override
   public String toString() {
-    return mechanism.text() + "$" + iterations + ":" + salt + "$" + storedKey + ":" + serverKey;
+    return mechanism.mechanismName()
+        + "$"
+        + iterations
+        + ":"
+        + salt
+        + "$"
+        + storedKey
+        + ":"
+        + serverKey;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * SCRAM (RFC 5802): callers prove that they know a secret and do not send it. The server keeps a
- * verifier, from which nobody can compute the secret.
+ * SCRAM authentication (RFC 5802), in which a client proves knowledge of a secret without sending
+ * it. The server stores only a verifier, from which the secret cannot be derived.
  */
 @NullMarked
 package io.ottla.security.scram;

@@ -18,25 +18,28 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * An authority of one's own, which vouches for servers and clients. Java's {@code keytool} makes
- * the certificates. One owner at a time.
+ * A private certificate authority (CA) that issues server and client certificates by running the
+ * JDK's {@code keytool}. Not thread-safe.
  *
  * <pre>{@code
- * <directory>/ca.pem            the authority's certificate: clients are given it
- * <directory>/ca-key.pem        its private key: only this directory's owner may read it
- * <directory>/NAME.pem          a certificate, and the authority's
+ * <directory>/ca.pem            the CA certificate, to be distributed to clients
+ * <directory>/ca-key.pem        its private key, readable only by the directory's owner
+ * <directory>/NAME.pem          an issued certificate, followed by the CA certificate
  * <directory>/NAME-key.pem      its private key
  * }</pre>
  */
 public final class CertificateAuthority {
-  private static final String ALIAS = "ca";
-  private static final String CERTIFICATE = "ca.pem";
-  private static final String KEY = "ca-key.pem";
-  private static final String DAYS_OF_AUTHORITY = "3650";
-  private static final String DAYS = "825"; // some systems trust no certificate for longer
+  private static final String CA_ALIAS = "ca";
+  private static final String CA_CERTIFICATE_FILE = "ca.pem";
+  private static final String CA_KEY_FILE = "ca-key.pem";
+  private static final String CA_VALIDITY_DAYS = "3650";
+  private static final String VALIDITY_DAYS = "825"; // the maximum that some systems accept
 
-  /** The tool runs for half a second, so Java should not prepare for more: this halves its time. */
-  private static final List<String> QUICKLY =
+  /**
+   * JVM options for a short-lived process. They halve the run time of {@code keytool}, which is
+   * about half a second.
+   */
+  private static final List<String> FAST_STARTUP_OPTIONS =
       List.of("-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC");
 
   private final Disk disk;
@@ -47,79 +50,81 @@ public final class CertificateAuthority {
     this.directory = directory;
   }
 
-  /** Returns the authority whose files lie in this directory; makes one if there is none. */
+  /** Opens the CA in the given directory, creating it if it does not exist. */
   public static CertificateAuthority open(Disk disk, Path directory) throws IOException {
     disk.createDirectories(directory);
     CertificateAuthority authority = new CertificateAuthority(disk, directory);
-    if (!disk.exists(directory.resolve(CERTIFICATE))) {
+    if (!disk.exists(directory.resolve(CA_CERTIFICATE_FILE))) {
       authority.create();
     }
     return authority;
   }
 
-  /** The file with the authority's certificate. */
+  /** Returns the path of the CA certificate. */
   public Path certificate() {
-    return directory.resolve(CERTIFICATE);
+    return directory.resolve(CA_CERTIFICATE_FILE);
   }
 
   private void create() throws IOException {
-    try (Store store = new Store()) {
-      store.generate(
-          ALIAS,
+    try (TemporaryKeyStore store = new TemporaryKeyStore()) {
+      store.generateKeyPair(
+          CA_ALIAS,
           "CN=Ottla authority " + UUID.randomUUID(),
-          DAYS_OF_AUTHORITY,
+          CA_VALIDITY_DAYS,
           List.of("-ext", "bc:critical=ca:true", "-ext", "ku:critical=keyCertSign,cRLSign"));
-      write(KEY, Pem.text(store.key(ALIAS)));
-      write(CERTIFICATE, Pem.text(store.chain(ALIAS)));
+      write(CA_KEY_FILE, Pem.encode(store.key(CA_ALIAS)));
+      write(CA_CERTIFICATE_FILE, Pem.encode(store.chain(CA_ALIAS)));
     }
   }
 
   /**
-   * Makes a certificate, also for clients, and its key. Existing ones of that name are replaced.
+   * Issues a certificate and key for both server and client authentication. Overwrites existing
+   * files of the same name.
    *
-   * @param name the name of the files, and the subject's common name
-   * @param hosts the names and addresses of the server
-   * @return the file with the certificate
+   * @param name the base name of the files, and the subject's common name
+   * @param hosts the server's DNS names and IP addresses
+   * @return the path of the certificate
    */
   public Path issue(String name, List<String> hosts) throws IOException {
     return issue(name, hosts, "serverAuth,clientAuth");
   }
 
   /**
-   * Makes a certificate for a client, and its key. No server can use it. Existing ones of that name
-   * are replaced.
+   * Issues a certificate and key for client authentication only. Overwrites existing files of the
+   * same name.
    *
-   * @param name the name of the files, and of the client
-   * @return the file with the certificate
+   * @param name the base name of the files, and the subject's common name
+   * @return the path of the certificate
    */
   public Path issueForClient(String name) throws IOException {
     return issue(name, List.of(), "clientAuth");
   }
 
-  private Path issue(String name, List<String> hosts, String uses) throws IOException {
-    try (Store store = new Store()) {
-      store.add(
-          Pem.privateKey(directory.resolve(KEY)), Pem.certificates(directory.resolve(CERTIFICATE)));
-      List<String> options = new ArrayList<>(List.of("-signer", ALIAS));
-      options.addAll(List.of("-ext", "eku=" + uses));
+  private Path issue(String name, List<String> hosts, String extendedKeyUsage) throws IOException {
+    try (TemporaryKeyStore store = new TemporaryKeyStore()) {
+      store.importCaKey(
+          Pem.readPrivateKey(directory.resolve(CA_KEY_FILE)),
+          Pem.readCertificates(directory.resolve(CA_CERTIFICATE_FILE)));
+      List<String> options = new ArrayList<>(List.of("-signer", CA_ALIAS));
+      options.addAll(List.of("-ext", "eku=" + extendedKeyUsage));
       if (!hosts.isEmpty()) {
         options.addAll(
             List.of(
                 "-ext",
                 "san="
                     + hosts.stream()
-                        .map(CertificateAuthority::subjectName)
+                        .map(CertificateAuthority::subjectAlternativeName)
                         .collect(Collectors.joining(","))));
       }
-      store.generate("issued", "CN=" + name, DAYS, options);
-      write(name + "-key.pem", Pem.text(store.key("issued")));
-      write(name + ".pem", Pem.text(store.chain("issued")));
+      store.generateKeyPair("issued", "CN=" + name, VALIDITY_DAYS, options);
+      write(name + "-key.pem", Pem.encode(store.key("issued")));
+      write(name + ".pem", Pem.encode(store.chain("issued")));
       return directory.resolve(name + ".pem");
     }
   }
 
-  private static String subjectName(String host) {
-    return HostNames.literal(host)
+  private static String subjectAlternativeName(String host) {
+    return HostNames.parseIpLiteral(host)
         .map(address -> "ip:" + address.getHostAddress())
         .orElse("dns:" + host);
   }
@@ -128,54 +133,54 @@ public final class CertificateAuthority {
     disk.writeDurably(directory.resolve(name), text.getBytes(UTF_8));
   }
 
-  /** A key store that exists while {@code keytool} works on it. */
-  private static final class Store implements AutoCloseable {
+  /** A PKCS #12 key store for exchanging keys with {@code keytool}. It is deleted on close. */
+  private static final class TemporaryKeyStore implements AutoCloseable {
     private final Path directory;
     private final Path file;
     private final String password = UUID.randomUUID().toString();
 
-    Store() throws IOException {
+    TemporaryKeyStore() throws IOException {
       directory = Files.createTempDirectory("ottla-certificates");
       file = directory.resolve("store.p12");
     }
 
-    void add(PrivateKey key, List<X509Certificate> chain) throws IOException {
+    void importCaKey(PrivateKey key, List<X509Certificate> chain) throws IOException {
       try {
         KeyStore store = KeyStore.getInstance("PKCS12");
         store.load(null, null);
         store.setKeyEntry(
-            ALIAS, key, password.toCharArray(), chain.toArray(new X509Certificate[0]));
+            CA_ALIAS, key, password.toCharArray(), chain.toArray(new X509Certificate[0]));
         try (var out = Files.newOutputStream(file)) {
           store.store(out, password.toCharArray());
         }
       } catch (GeneralSecurityException e) {
-        throw new IOException("the authority's key cannot be used: " + e.getMessage(), e);
+        throw new IOException("cannot use the CA's private key: " + e.getMessage(), e);
       }
     }
 
-    void generate(String alias, String subject, String days, List<String> options)
+    void generateKeyPair(String alias, String subject, String validityDays, List<String> options)
         throws IOException {
       List<String> command =
           new ArrayList<>(
               List.of(Path.of(System.getProperty("java.home"), "bin", "keytool").toString()));
-      command.addAll(QUICKLY);
+      command.addAll(FAST_STARTUP_OPTIONS);
       command.addAll(List.of("-genkeypair", "-keyalg", "EC", "-groupname", "secp256r1"));
-      command.addAll(List.of("-alias", alias, "-dname", subject, "-validity", days));
+      command.addAll(List.of("-alias", alias, "-dname", subject, "-validity", validityDays));
       command.addAll(List.of("-keystore", file.toString(), "-storetype", "PKCS12"));
       command.addAll(List.of("-storepass:env", "OTTLA_STORE_PASSWORD"));
       command.addAll(options);
       ProcessBuilder keytool = new ProcessBuilder(command).redirectErrorStream(true);
       keytool.environment().put("OTTLA_STORE_PASSWORD", password);
-      Process running = keytool.start();
-      running.getOutputStream().close();
-      String said = new String(running.getInputStream().readAllBytes(), UTF_8).strip();
+      Process process = keytool.start();
+      process.getOutputStream().close();
+      String output = new String(process.getInputStream().readAllBytes(), UTF_8).strip();
       try {
-        if (running.waitFor() != 0) {
-          throw new IOException("keytool made no certificate: " + said);
+        if (process.waitFor() != 0) {
+          throw new IOException("keytool failed to create a certificate: " + output);
         }
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        throw new IOException("interrupted while keytool made a certificate", e);
+        throw new IOException("interrupted while waiting for keytool", e);
       }
     }
 
@@ -183,7 +188,7 @@ public final class CertificateAuthority {
       try {
         return KeyStore.getInstance(file.toFile(), password.toCharArray());
       } catch (GeneralSecurityException e) {
-        throw new IOException("what keytool made cannot be read: " + e.getMessage(), e);
+        throw new IOException("cannot read the key store written by keytool: " + e.getMessage(), e);
       }
     }
 
@@ -191,7 +196,7 @@ public final class CertificateAuthority {
       try {
         return (PrivateKey) open().getKey(alias, password.toCharArray());
       } catch (GeneralSecurityException e) {
-        throw new IOException("the new key cannot be read: " + e.getMessage(), e);
+        throw new IOException("cannot read the generated key: " + e.getMessage(), e);
       }
     }
 
@@ -199,7 +204,7 @@ public final class CertificateAuthority {
       try {
         return Arrays.asList(open().getCertificateChain(alias));
       } catch (GeneralSecurityException e) {
-        throw new IOException("the new certificate cannot be read: " + e.getMessage(), e);
+        throw new IOException("cannot read the generated certificate: " + e.getMessage(), e);
       }
     }
 

@@ -13,8 +13,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A private key and its certificates, the owner's own first. The key belongs to that certificate.
- * Immutable.
+ * A private key and its certificate chain. The first certificate is the leaf, which matches the
+ * key. Immutable.
  */
 public record CertifiedKey(List<X509Certificate> certificates, PrivateKey key) {
   public CertifiedKey {
@@ -22,44 +22,46 @@ public record CertifiedKey(List<X509Certificate> certificates, PrivateKey key) {
   }
 
   /**
-   * Reads a certificate and its key from PEM files.
+   * Reads a certificate chain and its private key from PEM files.
    *
-   * @throws IOException if a file is not right, or if the key is not that of the first certificate
+   * @throws IOException if a file is unreadable or malformed, or the key does not match the first
+   *     certificate
    */
-  public static CertifiedKey read(Path certificate, Path key) throws IOException {
-    CertifiedKey read = new CertifiedKey(Pem.certificates(certificate), Pem.privateKey(key));
-    if (!read.fits()) {
+  public static CertifiedKey read(Path certificateFile, Path keyFile) throws IOException {
+    CertifiedKey certifiedKey =
+        new CertifiedKey(Pem.readCertificates(certificateFile), Pem.readPrivateKey(keyFile));
+    if (!certifiedKey.keyMatchesCertificate()) {
       throw new IOException(
-          "the private key does not belong to the certificate of "
-              + read.certificate().getSubjectX500Principal());
+          "the private key does not match the certificate of "
+              + certifiedKey.certificate().getSubjectX500Principal());
     }
-    return read;
+    return certifiedKey;
   }
 
-  /** The owner's own certificate. */
+  /** Returns the leaf certificate. */
   public X509Certificate certificate() {
     return certificates.getFirst();
   }
 
-  /** The end of the time in which the owner's certificate counts. */
-  public Instant until() {
+  /** Returns the expiration time of the leaf certificate. */
+  public Instant expiresAt() {
     return certificate().getNotAfter().toInstant();
   }
 
   /**
-   * Checks that this pair may take the place of another one.
+   * Checks that switching to this key would not replace a valid certificate with an expired one.
    *
-   * @param present the pair until now; null if this is the first one
-   * @throws IOException if this certificate has expired, and the present one has not
+   * @param current the key in use, or null if there is none yet
+   * @throws IOException if this certificate has expired and the current one has not
    */
-  public void requireNoWorseThan(@Nullable CertifiedKey present, Instant now) throws IOException {
-    if (present != null && until().isBefore(now) && !present.until().isBefore(now)) {
-      throw new IOException("the certificate has expired: until=" + until());
+  public void checkCanReplace(@Nullable CertifiedKey current, Instant now) throws IOException {
+    if (current != null && expiresAt().isBefore(now) && !current.expiresAt().isBefore(now)) {
+      throw new IOException("the certificate has expired: expiresAt=" + expiresAt());
     }
   }
 
-  private boolean fits() throws IOException {
-    byte[] proof = {1, 2, 3, 4};
+  private boolean keyMatchesCertificate() throws IOException {
+    byte[] sample = {1, 2, 3, 4};
     String algorithm =
         switch (key.getAlgorithm()) {
           case "RSA" -> "SHA256withRSA";
@@ -69,15 +71,15 @@ public record CertifiedKey(List<X509Certificate> certificates, PrivateKey key) {
     try {
       Signature signature = Signature.getInstance(algorithm);
       signature.initSign(key);
-      signature.update(proof);
-      byte[] signed = signature.sign();
+      signature.update(sample);
+      byte[] signatureBytes = signature.sign();
       signature.initVerify(certificate().getPublicKey());
-      signature.update(proof);
-      return signature.verify(signed);
+      signature.update(sample);
+      return signature.verify(signatureBytes);
     } catch (InvalidKeyException | SignatureException e) {
       return false;
     } catch (GeneralSecurityException e) {
-      throw new IOException("the private key cannot be used: " + e.getMessage(), e);
+      throw new IOException("cannot use the private key: " + e.getMessage(), e);
     }
   }
 }

@@ -14,13 +14,17 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The certificates that vouch for clients, which may be replaced. Without any, no client's
- * certificate is trusted. Thread-safe.
+ * A trust manager for client certificates whose CAs can be replaced at runtime. It trusts no client
+ * until CAs are set. Thread-safe.
  */
 public final class ClientAuthorities extends X509ExtendedTrustManager {
   private volatile @Nullable X509ExtendedTrustManager current;
 
-  /** Trusts exactly these authorities from now on. */
+  /**
+   * Replaces all trusted CA certificates.
+   *
+   * @throws IOException if the certificates cannot be used; the previous ones then remain trusted
+   */
   public void replace(List<X509Certificate> authorities) throws IOException {
     try {
       KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
@@ -33,62 +37,65 @@ public final class ClientAuthorities extends X509ExtendedTrustManager {
       factory.init(store);
       current = (X509ExtendedTrustManager) factory.getTrustManagers()[0];
     } catch (GeneralSecurityException e) {
-      throw new IOException("certificates of authorities cannot be used: " + e.getMessage(), e);
+      throw new IOException("cannot use the CA certificates: " + e.getMessage(), e);
     }
   }
 
   /**
-   * The judge of certificates until the next {@link #replace}; empty if there are no authorities.
+   * Returns the trust manager in effect until the next {@link #replace}, or empty if no CAs have
+   * been set.
    */
   public Optional<X509ExtendedTrustManager> current() {
     return Optional.ofNullable(current);
   }
 
-  private X509ExtendedTrustManager known() throws CertificateException {
-    X509ExtendedTrustManager now = current;
-    if (now == null) {
-      throw new CertificateException("no certificate of a client is trusted here");
+  private X509ExtendedTrustManager requireTrustManager() throws CertificateException {
+    X509ExtendedTrustManager trustManager = current;
+    if (trustManager == null) {
+      throw new CertificateException("no CA is configured for client certificates");
     }
-    return now;
+    return trustManager;
   }
 
   @Override
-  public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
-    known().checkClientTrusted(chain, type);
-  }
-
-  @Override
-  public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
+  public void checkClientTrusted(X509Certificate[] chain, String authType)
       throws CertificateException {
-    known().checkClientTrusted(chain, type, socket);
+    requireTrustManager().checkClientTrusted(chain, authType);
   }
 
   @Override
-  public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
+  public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
       throws CertificateException {
-    known().checkClientTrusted(chain, type, engine);
+    requireTrustManager().checkClientTrusted(chain, authType, socket);
   }
 
   @Override
-  public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
-    throw new CertificateException("this server is never a client");
-  }
-
-  @Override
-  public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
+  public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
       throws CertificateException {
-    checkServerTrusted(chain, type);
+    requireTrustManager().checkClientTrusted(chain, authType, engine);
   }
 
   @Override
-  public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
+  public void checkServerTrusted(X509Certificate[] chain, String authType)
       throws CertificateException {
-    checkServerTrusted(chain, type);
+    throw new CertificateException("this trust manager verifies only client certificates");
+  }
+
+  @Override
+  public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
+      throws CertificateException {
+    checkServerTrusted(chain, authType);
+  }
+
+  @Override
+  public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
+      throws CertificateException {
+    checkServerTrusted(chain, authType);
   }
 
   @Override
   public X509Certificate[] getAcceptedIssuers() {
-    X509ExtendedTrustManager now = current;
-    return now == null ? new X509Certificate[0] : now.getAcceptedIssuers();
+    X509ExtendedTrustManager trustManager = current;
+    return trustManager == null ? new X509Certificate[0] : trustManager.getAcceptedIssuers();
   }
 }

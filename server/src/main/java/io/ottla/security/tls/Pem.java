@@ -42,15 +42,20 @@ public final class Pem {
   private static final byte[] VERSION_0 = {INTEGER, 1, 0};
 
   /** The object identifier 1.2.840.10045.2.1 (RFC 5480, 2.1.1). */
-  private static final byte[] EC = HexFormat.of().parseHex("06072a8648ce3d0201");
+  private static final byte[] EC_OID = HexFormat.of().parseHex("06072a8648ce3d0201");
 
-  /** The object identifier 1.2.840.113549.1.1.1, and no parameters (RFC 8017, A.1). */
-  private static final byte[] RSA_AND_NULL = HexFormat.of().parseHex("06092a864886f70d0101010500");
+  /** The object identifier 1.2.840.113549.1.1.1, followed by NULL parameters (RFC 8017, A.1). */
+  private static final byte[] RSA_OID_AND_NULL =
+      HexFormat.of().parseHex("06092a864886f70d0101010500");
 
   private Pem() {}
 
-  /** Returns the certificates of a file, in its order. Throws if there is none. */
-  public static List<X509Certificate> certificates(Path file) throws IOException {
+  /**
+   * Reads all certificates in a file, in order.
+   *
+   * @throws IOException if the file is unreadable or malformed, or contains no certificate
+   */
+  public static List<X509Certificate> readCertificates(Path file) throws IOException {
     try {
       List<X509Certificate> certificates =
           CertificateFactory.getInstance("X.509")
@@ -59,90 +64,99 @@ public final class Pem {
               .map(X509Certificate.class::cast)
               .toList();
       if (certificates.isEmpty()) {
-        throw new IOException("there is no certificate in " + file);
+        throw new IOException("no certificate found in " + file);
       }
       return certificates;
     } catch (CertificateException e) {
-      throw new IOException("certificates in " + file + " cannot be read: " + e.getMessage(), e);
+      throw new IOException("cannot parse the certificates in " + file + ": " + e.getMessage(), e);
     }
   }
 
-  /** Returns certificates as the text of a file. */
-  static String text(List<Certificate> certificates) {
+  /** Encodes certificates as PEM. */
+  static String encode(List<Certificate> certificates) {
     StringBuilder text = new StringBuilder();
     for (Certificate certificate : certificates) {
       try {
-        text.append(block("CERTIFICATE", certificate.getEncoded()));
+        text.append(encodeBlock("CERTIFICATE", certificate.getEncoded()));
       } catch (CertificateException e) {
-        throw new IllegalStateException(e); // it was decoded from the same bytes
+        throw new IllegalStateException(e); // a decoded certificate can always be encoded
       }
     }
     return text.toString();
   }
 
-  /** Returns a private key as the text of a file. */
-  static String text(PrivateKey key) {
-    return block(PRIVATE_KEY, key.getEncoded());
+  /** Encodes a private key as unencrypted PKCS #8 PEM. */
+  static String encode(PrivateKey key) {
+    return encodeBlock(PRIVATE_KEY, key.getEncoded());
   }
 
-  private static String block(String label, byte[] encoded) {
+  private static String encodeBlock(String label, byte[] encoded) {
     String lines = Base64.getMimeEncoder(LINE_CHARS, LINE_END).encodeToString(encoded);
     return "-----BEGIN " + label + "-----\n" + lines + "\n-----END " + label + "-----\n";
   }
 
   /**
-   * Returns the private key of a file. It is without a password, and in PKCS #8 or one of OpenSSL's
-   * older forms: EC (RFC 5915) or RSA (RFC 8017).
+   * Reads the first private key in a file. The key must be unencrypted, and in PKCS #8 or one of
+   * OpenSSL's traditional formats: EC (RFC 5915) or RSA (RFC 8017).
+   *
+   * @throws IOException if the file is unreadable or contains no such key
    */
-  public static PrivateKey privateKey(Path file) throws IOException {
+  public static PrivateKey readPrivateKey(Path file) throws IOException {
     String text = Files.readString(file, US_ASCII);
     Matcher blocks = BLOCK.matcher(text);
     while (blocks.find()) {
       if (blocks.group(1).endsWith(PRIVATE_KEY)) {
         try {
-          return key(file, pkcs8(blocks.group(1), blocks.group(2)));
+          return decodeKey(file, toPkcs8(blocks.group(1), blocks.group(2)));
         } catch (IllegalArgumentException | BufferUnderflowException e) {
           throw new IOException(
-              ("%s has a key as \"%s\" that has a password, is damaged or is of an unknown form;"
-                      + " convert it: openssl pkcs8 -topk8 -nocrypt -in OLD -out NEW")
+              ("%s contains a key (\"%s\") that is encrypted, corrupt or in an unsupported"
+                      + " format; convert it with: openssl pkcs8 -topk8 -nocrypt -in OLD -out"
+                      + " NEW")
                   .formatted(file, blocks.group(1)),
               e);
         }
       }
     }
-    throw new IOException("there is no private key in " + file);
+    throw new IOException("no private key found in " + file);
   }
 
-  /** Returns a block's key in PKCS #8, the only form that Java reads. */
-  private static byte[] pkcs8(String label, String base64) {
-    // A key with a password has headers, which are no base64.
+  /** Converts the key in a PEM block to PKCS #8, the only format that the JDK reads. */
+  private static byte[] toPkcs8(String label, String base64) {
+    // Decoding fails for an encrypted key, because its headers are not Base64.
     byte[] key = Base64.getDecoder().decode(base64.replaceAll("\\s", ""));
     return switch (label) {
       case PRIVATE_KEY -> key;
-      case "EC PRIVATE KEY" -> wrapped(element(SEQUENCE, EC, curveOf(key)), key);
-      case "RSA PRIVATE KEY" -> wrapped(element(SEQUENCE, RSA_AND_NULL), key);
+      case "EC PRIVATE KEY" -> wrapInPkcs8(derElement(SEQUENCE, EC_OID, curveOf(key)), key);
+      case "RSA PRIVATE KEY" -> wrapInPkcs8(derElement(SEQUENCE, RSA_OID_AND_NULL), key);
       default -> throw new IllegalArgumentException(label);
     };
   }
 
-  /** Returns an older form's key with its algorithm before it (RFC 5208, 5). */
-  private static byte[] wrapped(byte[] algorithm, byte[] key) {
-    return element(SEQUENCE, VERSION_0, algorithm, element(OCTET_STRING, key));
+  /** Wraps a key in traditional format in a {@code PrivateKeyInfo} (RFC 5208, section 5). */
+  private static byte[] wrapInPkcs8(byte[] algorithm, byte[] key) {
+    return derElement(SEQUENCE, VERSION_0, algorithm, derElement(OCTET_STRING, key));
   }
 
-  /** Returns the curve of an EC key: its third field, after the version and the secret. */
+  /**
+   * Returns the curve of an EC key, which is its third field, after the version and the private
+   * value.
+   */
   private static byte[] curveOf(byte[] key) {
-    ByteBuffer fields = ByteBuffer.wrap(content(ByteBuffer.wrap(key), SEQUENCE));
-    content(fields, INTEGER);
-    content(fields, OCTET_STRING);
-    return content(fields, EC_PARAMETERS);
+    ByteBuffer fields = ByteBuffer.wrap(readDerElement(ByteBuffer.wrap(key), SEQUENCE));
+    readDerElement(fields, INTEGER);
+    readDerElement(fields, OCTET_STRING);
+    return readDerElement(fields, EC_PARAMETERS);
   }
 
-  /** Reads an element of DER (X.690) with this tag and less than 256 bytes, as EC keys have. */
-  private static byte[] content(ByteBuffer der, byte tag) {
-    byte found = der.get();
+  /**
+   * Reads a DER element (X.690) with the given tag and returns its content. Supports lengths below
+   * 256 bytes, which is enough for EC keys.
+   */
+  private static byte[] readDerElement(ByteBuffer der, byte tag) {
+    byte actualTag = der.get();
     byte length = der.get();
-    if (found != tag || (length < 0 && length != LENGTH_IN_ONE_BYTE)) {
+    if (actualTag != tag || (length < 0 && length != LENGTH_IN_ONE_BYTE)) {
       throw new IllegalArgumentException("not an EC key with a named curve");
     }
     byte[] content = new byte[length < 0 ? Byte.toUnsignedInt(der.get()) : length];
@@ -150,8 +164,8 @@ public final class Pem {
     return content;
   }
 
-  /** Returns an element of DER whose content is these parts. */
-  private static byte[] element(byte tag, byte[]... parts) {
+  /** Encodes a DER element whose content is the concatenation of the parts. */
+  private static byte[] derElement(byte tag, byte[]... parts) {
     int length = Stream.of(parts).mapToInt(part -> part.length).sum();
     ByteArrayOutputStream der = new ByteArrayOutputStream();
     der.write(tag);
@@ -166,16 +180,16 @@ public final class Pem {
     return der.toByteArray();
   }
 
-  private static PrivateKey key(Path file, byte[] encoded) throws IOException {
+  private static PrivateKey decodeKey(Path file, byte[] encoded) throws IOException {
     for (String type : KEY_TYPES) {
       try {
         return KeyFactory.getInstance(type).generatePrivate(new PKCS8EncodedKeySpec(encoded));
       } catch (InvalidKeySpecException e) {
-        // It is a key of another type.
+        // Try the next key type.
       } catch (GeneralSecurityException e) {
-        throw new IOException("the key in " + file + " cannot be read: " + e.getMessage(), e);
+        throw new IOException("cannot parse the key in " + file + ": " + e.getMessage(), e);
       }
     }
-    throw new IOException(file + " has a key that is neither EC, RSA nor EdDSA");
+    throw new IOException("the key in " + file + " is not an EC, RSA or EdDSA key");
   }
 }

@@ -4,10 +4,11 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * The files of a server's TLS identity, all in PEM. Immutable.
+ * The PEM files of a server's TLS configuration. Immutable.
  *
- * @param certificate the server's certificate, followed by those that vouch for it
- * @param key the private key of the certificate, without a password
- * @param clientAuthorities the certificates that vouch for clients; empty if clients need none
+ * @param certificate the server's certificate chain, leaf first
+ * @param key the unencrypted private key
+ * @param clientAuthorities the CA certificates for verifying clients; empty if client certificates
+ *     are not used
  */
 public record TlsFiles(Path certificate, Path key, Optional<Path> clientAuthorities) {}

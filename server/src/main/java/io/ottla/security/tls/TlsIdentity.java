@@ -26,89 +26,97 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The certificate and key with which this server proves who it is, and the authorities that vouch
- * for its clients. A thread of its own reads them again after their files have changed, and new
- * connections then get the new ones. If new files are not right, the old certificates stay.
+ * The server's TLS certificate and key, and the CAs that it trusts for client certificates.
  * Thread-safe.
+ *
+ * <p>A background thread reloads the files when they change, which takes effect for new
+ * connections. If the new files are invalid, the previous certificates remain in use.
  */
 public final class TlsIdentity implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TlsIdentity.class);
-  private static final Duration LOOK_EVERY = Duration.ofSeconds(1);
-  private static final Duration WARN_BEFORE = Duration.ofDays(30);
-  private static final Duration WARN_EVERY = Duration.ofDays(1);
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration EXPIRY_WARNING_THRESHOLD = Duration.ofDays(30);
+  private static final Duration EXPIRY_WARNING_INTERVAL = Duration.ofDays(1);
   private static final String[] PROTOCOLS = {"TLSv1.3"};
 
   private final TlsFiles files;
-  private final CurrentKey key = new CurrentKey();
+  private final ReloadableKeyManager keyManager = new ReloadableKeyManager();
   private final ClientAuthorities authorities = new ClientAuthorities();
   private final SSLContext context;
-  private final List<WatchedFiles> watched = new ArrayList<>();
-  private final RecurringTask watch = new RecurringTask("tls-watch", LOOK_EVERY, this::look);
+  private final List<WatchedFiles> watchedFiles = new ArrayList<>();
+  private final RecurringTask reloadTask =
+      new RecurringTask("tls-watch", POLL_INTERVAL, this::poll);
 
-  /** The time of the last warning that the certificate expires. Used by the watch only. */
-  private Instant warned = Instant.EPOCH;
+  /** The time of the last expiry warning. Accessed only by the reload thread. */
+  private Instant lastWarnedAt = Instant.EPOCH;
 
   private TlsIdentity(TlsFiles files) {
     this.files = files;
     try {
       context = SSLContext.getInstance("TLS");
-      context.init(new KeyManager[] {key}, new TrustManager[] {authorities}, null);
+      context.init(new KeyManager[] {keyManager}, new TrustManager[] {authorities}, null);
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException(e); // every Java has TLS
+      throw new IllegalStateException(e); // available in every JDK
     }
-    watched.add(new WatchedFiles(List.of(files.certificate(), files.key()), this::readKey));
+    watchedFiles.add(new WatchedFiles(List.of(files.certificate(), files.key()), this::loadKey));
     files
         .clientAuthorities()
         .ifPresent(
-            file -> watched.add(new WatchedFiles(List.of(file), () -> readAuthorities(file))));
+            file -> watchedFiles.add(new WatchedFiles(List.of(file), () -> loadAuthorities(file))));
   }
 
   /**
-   * Reads the files and begins to watch them.
+   * Loads the files and starts monitoring them for changes.
    *
-   * @throws IOException if a file is missing or is not right; the message says which and why
+   * @throws IOException if a file is missing or invalid; the message gives the file and the reason
    */
   public static TlsIdentity start(TlsFiles files) throws IOException {
     TlsIdentity identity = new TlsIdentity(files);
-    for (WatchedFiles each : identity.watched) {
-      each.readIfChanged();
+    for (WatchedFiles fileSet : identity.watchedFiles) {
+      fileSet.reloadIfChanged();
     }
-    identity.watch.start(Thread.ofPlatform().daemon());
+    identity.reloadTask.start(Thread.ofPlatform().daemon());
     return identity;
   }
 
-  private void look() {
-    watched.forEach(WatchedFiles::look);
+  private void poll() {
+    watchedFiles.forEach(WatchedFiles::poll);
     Instant now = Instant.now();
-    if (key.until().isBefore(now.plus(WARN_BEFORE)) && now.isAfter(warned.plus(WARN_EVERY))) {
-      warned = now;
-      LOG.warn("the certificate must be replaced: until={}", key.until());
+    if (keyManager.expiresAt().isBefore(now.plus(EXPIRY_WARNING_THRESHOLD))
+        && now.isAfter(lastWarnedAt.plus(EXPIRY_WARNING_INTERVAL))) {
+      lastWarnedAt = now;
+      LOG.warn(
+          "certificate expires soon or has expired, replace it: expiresAt={}",
+          keyManager.expiresAt());
     }
   }
 
-  private void readKey() throws IOException {
-    CertifiedKey pair = CertifiedKey.read(files.certificate(), files.key());
-    key.replace(pair);
+  private void loadKey() throws IOException {
+    CertifiedKey certifiedKey = CertifiedKey.read(files.certificate(), files.key());
+    keyManager.replace(certifiedKey);
     LOG.info(
-        "certificate read: subject={} until={}",
-        pair.certificate().getSubjectX500Principal(),
-        pair.certificate().getNotAfter().toInstant());
+        "loaded certificate: subject={} expiresAt={}",
+        certifiedKey.certificate().getSubjectX500Principal(),
+        certifiedKey.certificate().getNotAfter().toInstant());
   }
 
-  private void readAuthorities(Path file) throws IOException {
-    List<X509Certificate> certificates = Pem.certificates(file);
+  private void loadAuthorities(Path file) throws IOException {
+    List<X509Certificate> certificates = Pem.readCertificates(file);
     authorities.replace(certificates);
-    LOG.info("authorities of clients read: count={}", certificates.size());
+    LOG.info("loaded client CA certificates: count={}", certificates.size());
   }
 
-  /** The authorities that vouch for clients; none if there is no file of them. */
+  /**
+   * Returns the trust manager for client certificates. It trusts no client if no CA file is
+   * configured.
+   */
   public ClientAuthorities clientAuthorities() {
     return authorities;
   }
 
-  /** The end of the time in which the certificate that is shown now counts. */
-  public Instant until() {
-    return key.until();
+  /** Returns the expiration time of the current certificate. */
+  public Instant expiresAt() {
+    return keyManager.expiresAt();
   }
 
   /**
@@ -117,15 +125,18 @@ public final class TlsIdentity implements AutoCloseable {
    * @throws IOException if its names cannot be decoded
    */
   public HostNames names() throws IOException {
-    return HostNames.of(key.current().certificate());
+    return HostNames.of(keyManager.current().certificate());
   }
 
-  /** The context of all connections with this identity. */
+  /** Returns the SSL context for all connections. It remains valid across reloads. */
   public SSLContext context() {
     return context;
   }
 
-  /** Returns the parameters of a listener with this identity: TLS 1.3 and nothing older. */
+  /**
+   * Returns the SSL parameters for a listener: TLS 1.3 only, with optional client authentication if
+   * client CAs are configured.
+   */
   public SSLParameters parameters() {
     SSLParameters parameters = new SSLParameters();
     parameters.setProtocols(PROTOCOLS);
@@ -135,79 +146,78 @@ public final class TlsIdentity implements AutoCloseable {
 
   @Override
   public void close() {
-    watch.close();
+    reloadTask.close();
   }
 
-  /**
-   * Files that belong together, and are read again after one of them has changed. One owner at a
-   * time.
-   */
+  /** A set of files that are reloaded together when any of them changes. Not thread-safe. */
   private static final class WatchedFiles {
 
     private final List<Path> files;
-    private final Reload reading;
+    private final Loader loader;
 
-    /** The times of the files that were read last. */
-    private List<FileTime> readAt = List.of();
+    /** The modification times of the files at the last successful load. */
+    private List<FileTime> loadedModifiedTimes = List.of();
 
     /** The last failure that was logged; empty after a success. */
-    private String complained = "";
+    private String lastLoggedError = "";
 
-    /** Reads the files and uses what they contain. */
+    /** Reads the files and applies their contents. */
     @FunctionalInterface
-    interface Reload {
-      /** Throws if a file is not right; then nothing is changed. */
-      void read() throws IOException;
+    interface Loader {
+      /** Loads the files. If one is invalid, throws without changing any state. */
+      void load() throws IOException;
     }
 
-    WatchedFiles(List<Path> files, Reload reading) {
+    WatchedFiles(List<Path> files, Loader loader) {
       this.files = files;
-      this.reading = reading;
+      this.loader = loader;
     }
 
-    /** Reads the files if they have changed. Logs each new failure once. */
-    void look() {
+    /** Reloads the files if they have changed. A repeated failure is logged only once. */
+    void poll() {
       try {
-        readIfChanged();
-        complained = "";
+        reloadIfChanged();
+        lastLoggedError = "";
       } catch (IOException | RuntimeException | Error e) {
-        if (!complained.equals(e.toString())) {
-          complained = e.toString();
-          LOG.error("new certificates not used, the old ones remain: {}", complained);
+        if (!lastLoggedError.equals(e.toString())) {
+          lastLoggedError = e.toString();
+          LOG.error(
+              "failed to reload certificates, keeping the previous ones: {}", lastLoggedError);
         }
       }
     }
 
-    void readIfChanged() throws IOException {
-      List<FileTime> changedAt = new ArrayList<>();
+    void reloadIfChanged() throws IOException {
+      List<FileTime> modifiedTimes = new ArrayList<>();
       for (Path file : files) {
-        changedAt.add(Files.getLastModifiedTime(file));
+        modifiedTimes.add(Files.getLastModifiedTime(file));
       }
-      if (!changedAt.equals(readAt)) {
-        reading.read();
-        readAt = changedAt;
+      if (!modifiedTimes.equals(loadedModifiedTimes)) {
+        loader.load();
+        loadedModifiedTimes = modifiedTimes;
       }
     }
   }
 
-  /** The server's private key with its certificates, which may be replaced. Thread-safe. */
-  private static final class CurrentKey extends X509ExtendedKeyManager {
+  /**
+   * A key manager whose private key and certificate chain can be replaced at runtime. Thread-safe.
+   */
+  private static final class ReloadableKeyManager extends X509ExtendedKeyManager {
     private static final String ALIAS = "server";
 
-    private volatile @Nullable CertifiedKey pair;
+    private volatile @Nullable CertifiedKey certifiedKey;
 
-    void replace(CertifiedKey next) throws IOException {
-      next.requireNoWorseThan(pair, Instant.now());
-      pair = next;
+    void replace(CertifiedKey replacement) throws IOException {
+      replacement.checkCanReplace(certifiedKey, Instant.now());
+      certifiedKey = replacement;
     }
 
-    /** The end of the time in which the certificate counts. */
-    Instant until() {
-      return current().until();
+    Instant expiresAt() {
+      return current().expiresAt();
     }
 
     private CertifiedKey current() {
-      return Objects.requireNonNull(pair, "no key was read yet");
+      return Objects.requireNonNull(certifiedKey, "no key has been loaded yet");
     }
 
     @Override
@@ -245,7 +255,7 @@ public final class TlsIdentity implements AutoCloseable {
     @Override
     public @Nullable String chooseClientAlias(
         String[] keyTypes, Principal[] issuers, @Nullable Socket socket) {
-      return null; // this server is never a client
+      return null; // used only on the server side
     }
   }
 }

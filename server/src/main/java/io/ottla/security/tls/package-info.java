@@ -1,4 +1,7 @@
-/** Certificates: their files, and an authority of one's own for trying out and among machines. */
+/**
+ * TLS certificates: loading and reloading PEM files, and a private certificate authority for
+ * evaluation and for connections between nodes.
+ */
 @NullMarked
 package io.ottla.security.tls;
 

@@ -9,37 +9,41 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * A token as the server knows it, without its secret part. Immutable.
+ * A token as stored by the server, without its secret. Immutable.
  *
- * @param id the part of the token that is no secret
- * @param name the name of its user, unique among the tokens
- * @param hash the SHA-256 of the token's text, 64 hexadecimal digits
- * @param limits what the token's users may use together
- * @param scram the verifiers by which the token is checked without being sent
- * @param expiresAt the time from which on the token no longer counts; empty if it never expires
+ * @param id the non-secret part of the token
+ * @param name the name of the principal, unique among all tokens
+ * @param hash the SHA-256 hash of the plaintext, as 64 hexadecimal digits
+ * @param scramVerifiers the verifiers for SCRAM authentication
+ * @param limits the limits shared by all clients that use the token
+ * @param expiresAt the first instant at which the token is invalid; empty if it never expires
  */
 public record Token(
     String id,
     String name,
     String hash,
-    List<ScramVerifier> scram,
-    Permissions rights,
+    List<ScramVerifier> scramVerifiers,
+    Permissions permissions,
     RateLimits limits,
     Instant createdAt,
     Optional<Instant> expiresAt) {
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._@-]{0,99}");
   private static final Pattern HASH = Pattern.compile("[0-9a-f]{64}");
 
-  /** Checks the name and the hash. */
+  /**
+   * Validates the token.
+   *
+   * @throws IllegalArgumentException if the name or the hash is malformed
+   */
   public Token {
-    scram = List.copyOf(scram);
+    scramVerifiers = List.copyOf(scramVerifiers);
     if (!NAME.matcher(name).matches()) {
       throw new IllegalArgumentException(
-          "a token's name has 1 to 100 letters, digits and . _ @ -, and begins with a letter or"
-              + " digit");
+          "a token name must consist of 1 to 100 letters, digits and . _ @ -, and start with a"
+              + " letter or digit");
     }
     if (!HASH.matcher(hash).matches()) {
-      throw new IllegalArgumentException("the hash of token " + name + " is not a SHA-256");
+      throw new IllegalArgumentException("the hash of token " + name + " is not a SHA-256 hash");
     }
   }
 

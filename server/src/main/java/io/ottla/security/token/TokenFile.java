@@ -28,7 +28,8 @@ import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.SerializationFeature;
 
 /**
- * The file of all tokens, which people may read and edit. Thread-safe, also between processes.
+ * The JSON file that stores all tokens. It may be edited by hand. Safe for use by multiple threads
+ * and processes.
  *
  * <pre>{@code
  * {
@@ -37,10 +38,10 @@ import tools.jackson.databind.SerializationFeature;
  *     "id" : "k3F9x2ab",
  *     "name" : "web",
  *     "hash" : "…",                        SHA-256 of the token, 64 hexadecimal digits
- *     "scram" : [ "SCRAM-SHA-256$…" ],     verifiers for Kafka's clients
+ *     "scram" : [ "SCRAM-SHA-256$…" ],     verifiers for Kafka clients
  *     "role" : null,                       or "admin", "operator"
  *     "grants" : [ "produce:orders-*" ],
- *     "requests_per_second" : null,        limits; null for none
+ *     "requests_per_second" : null,        limits; null means unlimited
  *     "received_bytes_per_second" : null,
  *     "sent_bytes_per_second" : null,
  *     "requests_at_once" : null,
@@ -50,14 +51,14 @@ import tools.jackson.databind.SerializationFeature;
  * }
  * }</pre>
  *
- * Only its owner may read the file. A file that is damaged, or from a newer build, is never
- * overwritten. Each change holds a lock on the file {@code <name>.lock} beside it.
+ * <p>The file is readable only by its owner. It is never overwritten if it is corrupt or has a
+ * newer version. Each update holds a lock on the sibling file {@code <name>.lock}.
  */
 public final class TokenFile {
   private static final int VERSION = 1;
 
-  /** The locks of this process. A file's lock keeps out other processes only. */
-  private static final ReentrantLock ONE_CHANGE_AT_A_TIME = new ReentrantLock();
+  /** Serializes updates within this process, because a file lock excludes only other processes. */
+  private static final ReentrantLock PROCESS_LOCK = new ReentrantLock();
 
   private static final ObjectMapper JSON =
       JsonMappers.forPersistedRecords()
@@ -69,17 +70,17 @@ public final class TokenFile {
   private final Disk disk;
   private final Path path;
 
-  /** A change of all tokens. */
+  /** A transformation of the token list. */
   @FunctionalInterface
   interface TokenChange {
-    /** Returns the tokens after the change. */
-    List<Token> of(List<Token> before) throws TokenRefusedException;
+    /** Returns the updated list, or throws to reject the change. */
+    List<Token> apply(List<Token> tokens) throws TokenChangeRejectedException;
   }
 
-  private record Content(
-      @JsonProperty("version") int version, @JsonProperty("tokens") List<Line> tokens) {}
+  private record FileJson(
+      @JsonProperty("version") int version, @JsonProperty("tokens") List<TokenJson> tokens) {}
 
-  private record Line(
+  private record TokenJson(
       @JsonProperty("id") String id,
       @JsonProperty("name") String name,
       @JsonProperty("hash") String hash,
@@ -92,23 +93,23 @@ public final class TokenFile {
       @JsonProperty("requests_at_once") OptionalLong requestsAtOnce,
       @JsonProperty("created_at") Instant createdAt,
       @JsonProperty("expires_at") @Nullable Instant expiresAt) {
-    static Line of(Token token) {
-      return new Line(
+    static TokenJson of(Token token) {
+      return new TokenJson(
           token.id(),
           token.name(),
           token.hash(),
-          token.scram().stream().map(ScramVerifier::toString).toList(),
-          token.rights().role().map(Role::text).orElse(null),
-          token.rights().grants().stream().map(Grant::toString).toList(),
+          token.scramVerifiers().stream().map(ScramVerifier::toString).toList(),
+          token.permissions().role().map(Role::text).orElse(null),
+          token.permissions().grants().stream().map(Grant::toString).toList(),
           token.limits().requests(),
           token.limits().receivedBytes(),
           token.limits().sentBytes(),
-          token.limits().requestsAtOnce(),
+          token.limits().concurrentRequests(),
           token.createdAt(),
           token.expiresAt().orElse(null));
     }
 
-    Token token() {
+    Token toToken() {
       return new Token(
           id,
           name,
@@ -124,13 +125,13 @@ public final class TokenFile {
     }
   }
 
-  /** Creates an instance for a file that may be missing. */
+  /** Creates a handle to a token file, which need not exist yet. */
   public TokenFile(Disk disk, Path path) {
     this.disk = disk;
     this.path = path.toAbsolutePath();
   }
 
-  /** The place of the file. */
+  /** Returns the absolute path of the file. */
   public Path path() {
     return path;
   }
@@ -143,8 +144,8 @@ public final class TokenFile {
   /**
    * Reads all tokens.
    *
-   * @throws IOException if the file is missing, cannot be read or is not a file of tokens. The
-   *     message says what is wrong, and has no secret
+   * @throws IOException if the file is missing, unreadable or malformed. The message gives the
+   *     reason and contains no secrets
    */
   public List<Token> read() throws IOException {
     return parse(disk.readAll(path));
@@ -153,27 +154,31 @@ public final class TokenFile {
   private List<Token> parse(byte[] bytes) throws IOException {
     List<Token> tokens = new ArrayList<>();
     try {
-      Content content = JSON.readValue(bytes, Content.class);
+      FileJson content = JSON.readValue(bytes, FileJson.class);
       if (content.version() != VERSION) {
         throw new IOException(
-            path + " has version " + content.version() + "; this build knows version " + VERSION);
+            path
+                + " has version "
+                + content.version()
+                + ", but this build supports only version "
+                + VERSION);
       }
-      for (Line line : content.tokens()) {
-        tokens.add(line.token());
+      for (TokenJson entry : content.tokens()) {
+        tokens.add(entry.toToken());
       }
     } catch (JacksonException | IllegalArgumentException | NullPointerException e) {
-      throw new IOException(path + " is not a file of tokens: " + reason(e), e);
+      throw new IOException(path + " is not a valid token file: " + describeError(e), e);
     }
     checkUnique(tokens);
     return List.copyOf(tokens);
   }
 
-  private static String reason(RuntimeException e) {
+  private static String describeError(RuntimeException e) {
     return switch (e) {
       case JacksonException json when json.getLocation() != null ->
           "line " + json.getLocation().getLineNr() + ": " + json.getOriginalMessage();
       case JacksonException json -> json.getOriginalMessage();
-      case NullPointerException _ -> "a field of a token is missing";
+      case NullPointerException _ -> "a required field is missing";
       default -> String.valueOf(e.getMessage());
     };
   }
@@ -182,75 +187,83 @@ public final class TokenFile {
     Set<String> seen = new HashSet<>();
     for (Token token : tokens) {
       if (!seen.add("name " + token.name()) || !seen.add("id " + token.id())) {
-        throw new IOException(path + " has the token " + token.name() + " twice");
+        throw new IOException(path + " contains a duplicate of token " + token.name());
       }
     }
   }
 
-  /** Returns the whole file as a text. */
-  public String text() throws IOException {
+  /**
+   * Returns the contents of the file after validating them.
+   *
+   * @throws IOException if the file is missing, unreadable or malformed
+   */
+  public String readText() throws IOException {
     byte[] bytes = disk.readAll(path);
     parse(bytes);
     return new String(bytes, StandardCharsets.UTF_8);
   }
 
   /**
-   * Replaces the whole file durably, if it still has this text. Otherwise, somebody has changed it
-   * meanwhile, and nothing is done.
+   * Durably replaces the contents of the file if they equal the expected text. Does nothing if the
+   * file was modified concurrently.
+   *
+   * @throws IOException if the current or new contents are malformed, or on an I/O error
    */
-  public void replace(String before, String after) throws IOException {
-    byte[] bytes = after.getBytes(StandardCharsets.UTF_8);
+  public void replaceIfUnchanged(String expected, String updated) throws IOException {
+    byte[] bytes = updated.getBytes(StandardCharsets.UTF_8);
     parse(bytes);
-    locked(
+    withLock(
         () -> {
-          if (text().equals(before)) {
+          if (readText().equals(expected)) {
             disk.writeDurably(path, bytes);
           }
         });
   }
 
   /**
-   * Replaces the tokens by what {@code change} makes of them, durably. A missing file counts as one
-   * without tokens. If the change is refused, nothing is changed.
+   * Applies a change and writes the result durably. A missing file is treated as empty. A rejected
+   * change leaves the file untouched.
    */
-  void change(TokenChange change) throws IOException, TokenRefusedException {
-    locked(
+  void update(TokenChange change) throws IOException, TokenChangeRejectedException {
+    withLock(
         () -> {
-          List<Token> changed = change.of(exists() ? read() : List.of());
-          disk.writeDurably(path, bytes(changed));
+          List<Token> updated = change.apply(exists() ? read() : List.of());
+          disk.writeDurably(path, serialize(updated));
         });
   }
 
-  /** Returns the text that the file would have after a change, and changes nothing. */
-  String changed(String before, TokenChange change) throws IOException, TokenRefusedException {
-    List<Token> tokens = parse(before.getBytes(StandardCharsets.UTF_8));
-    return new String(bytes(change.of(tokens)), StandardCharsets.UTF_8);
+  /** Applies a change to the given file contents and returns the result without writing it. */
+  String previewUpdate(String text, TokenChange change)
+      throws IOException, TokenChangeRejectedException {
+    List<Token> tokens = parse(text.getBytes(StandardCharsets.UTF_8));
+    return new String(serialize(change.apply(tokens)), StandardCharsets.UTF_8);
   }
 
-  private static byte[] bytes(List<Token> tokens) {
-    return JSON.writeValueAsBytes(new Content(VERSION, tokens.stream().map(Line::of).toList()));
+  private static byte[] serialize(List<Token> tokens) {
+    return JSON.writeValueAsBytes(
+        new FileJson(VERSION, tokens.stream().map(TokenJson::of).toList()));
   }
 
-  /** A step that may change the file. */
-  private interface FileStep<E extends Exception> {
+  /** An action that may modify the file. */
+  private interface LockedAction<E extends Exception> {
     void run() throws IOException, E;
   }
 
-  /** Runs a step while nobody else changes the file, neither here nor in another process. */
-  private <E extends Exception> void locked(FileStep<E> step) throws IOException, E {
-    ONE_CHANGE_AT_A_TIME.lock();
+  /** Runs an action while holding both the in-process lock and the file lock. */
+  private <E extends Exception> void withLock(LockedAction<E> action) throws IOException, E {
+    PROCESS_LOCK.lock();
     try {
       disk.createDirectories(path.getParent());
-      try (FileChannel lock =
+      try (FileChannel lockFile =
               FileChannel.open(
                   path.resolveSibling(path.getFileName() + ".lock"),
                   StandardOpenOption.CREATE,
                   StandardOpenOption.WRITE);
-          var _ = lock.lock()) {
-        step.run();
+          var _ = lockFile.lock()) {
+        action.run();
       }
     } finally {
-      ONE_CHANGE_AT_A_TIME.unlock();
+      PROCESS_LOCK.unlock();
     }
   }
 }

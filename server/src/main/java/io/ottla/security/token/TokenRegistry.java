@@ -27,33 +27,43 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The tokens that a running server accepts. A thread of its own looks at the file four times a
- * second, so a revoked token is out within a second. It also looks when an unknown token comes, as
- * the token may be new. Thread-safe.
+ * Authenticates clients against an in-memory copy of the {@link TokenFile}. Thread-safe.
  *
- * <p>While the file is missing or damaged, the tokens that were read last remain valid. A file that
- * was lost must not lock everybody out, nor let anybody in.
+ * <p>A background thread checks the file for changes every 250 ms, so a revocation takes effect
+ * within a second. An unknown token triggers an immediate check, because it may have just been
+ * created.
+ *
+ * <p>While the file is missing or corrupt, the last loaded tokens remain valid. Losing the file
+ * must neither lock out all clients nor disable authentication.
  */
 public final class TokenRegistry implements Authenticator, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TokenRegistry.class);
-  private static final Duration LOOK_EVERY = Duration.ofMillis(250);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
   private final TokenFile file;
   private final InstantSource clock;
-  private final ScheduledExecutorService watch =
+  private final ScheduledExecutorService reloadExecutor =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().daemon().name("token-watch").factory());
 
-  private volatile Map<String, Token> byId = Map.of();
+  private volatile Map<String, Token> tokensById = Map.of();
 
-  /** The state of the file when it was last read. Used by the watch, after the start. */
-  private @Nullable FileStamp read;
+  /**
+   * The file's attributes at the last load; null forces a reload. After startup, accessed only by
+   * the reload thread.
+   */
+  private @Nullable FileStamp loadedStamp;
 
-  /** The last failure that was logged; empty after a success. Used by the watch. */
-  private String complained = "";
+  /**
+   * The last failure that was logged; empty after a success. Accessed only by the reload thread.
+   */
+  private String lastLoggedError = "";
 
-  /** Tells two contents of the file apart. Each change of a token makes a new file. */
-  private record FileStamp(FileTime modified, long sizeBytes, @Nullable Object key) {}
+  /**
+   * Identifies a version of the file. Each update creates a new file, and thus changes the file
+   * key.
+   */
+  private record FileStamp(FileTime modified, long sizeBytes, @Nullable Object fileKey) {}
 
   private TokenRegistry(TokenFile file, InstantSource clock) {
     this.file = file;
@@ -61,75 +71,79 @@ public final class TokenRegistry implements Authenticator, AutoCloseable {
   }
 
   /**
-   * Reads the tokens and begins to watch their file.
+   * Loads the tokens and starts monitoring the file for changes.
    *
-   * @throws IOException if the file is missing or damaged
+   * @throws IOException if the file is missing or corrupt
    */
   public static TokenRegistry start(TokenFile file, InstantSource clock) throws IOException {
-    TokenRegistry tokens = new TokenRegistry(file, clock);
-    tokens.readIfChanged();
-    long everyMillis = LOOK_EVERY.toMillis();
+    TokenRegistry registry = new TokenRegistry(file, clock);
+    registry.reloadIfChanged();
+    long intervalMillis = POLL_INTERVAL.toMillis();
     var _ =
-        tokens.watch.scheduleWithFixedDelay(
-            tokens::look, everyMillis, everyMillis, TimeUnit.MILLISECONDS);
-    return tokens;
+        registry.reloadExecutor.scheduleWithFixedDelay(
+            registry::poll, intervalMillis, intervalMillis, TimeUnit.MILLISECONDS);
+    return registry;
   }
 
-  private void look() {
+  private void poll() {
     try {
-      readIfChanged();
-      complained = "";
+      reloadIfChanged();
+      lastLoggedError = "";
     } catch (IOException | RuntimeException | Error e) {
-      read = null;
-      if (!complained.equals(e.toString())) {
-        complained = e.toString();
-        LOG.error("tokens cannot be read, the last ones remain valid: {}", complained);
+      loadedStamp = null;
+      if (!lastLoggedError.equals(e.toString())) {
+        lastLoggedError = e.toString();
+        LOG.error("failed to reload tokens, keeping the previous ones: {}", lastLoggedError);
       }
     }
   }
 
-  private void readIfChanged() throws IOException {
-    BasicFileAttributes now = Files.readAttributes(file.path(), BasicFileAttributes.class);
-    FileStamp stamp = new FileStamp(now.lastModifiedTime(), now.size(), now.fileKey());
-    if (stamp.equals(read)) {
+  private void reloadIfChanged() throws IOException {
+    BasicFileAttributes attributes = Files.readAttributes(file.path(), BasicFileAttributes.class);
+    FileStamp stamp =
+        new FileStamp(attributes.lastModifiedTime(), attributes.size(), attributes.fileKey());
+    if (stamp.equals(loadedStamp)) {
       return;
     }
     List<Token> tokens = file.read();
-    byId = tokens.stream().collect(Collectors.toUnmodifiableMap(Token::id, Function.identity()));
-    read = stamp;
-    LOG.info("tokens read: count={}", tokens.size());
+    tokensById =
+        tokens.stream().collect(Collectors.toUnmodifiableMap(Token::id, Function.identity()));
+    loadedStamp = stamp;
+    LOG.info("loaded tokens: count={}", tokens.size());
   }
 
   @Override
   public Optional<Principal> authenticate(String credentials) {
-    return Secret.parse(credentials).flatMap(this::find).map(TokenRegistry::principal);
+    return Secret.parse(credentials).flatMap(this::verify).map(TokenRegistry::toPrincipal);
   }
 
   @Override
-  public Optional<Claimed> claimed(String name, ScramMechanism mechanism) {
-    Optional<Token> known = named(name);
-    if (known.isEmpty()) {
-      lookNow();
-      known = named(name);
+  public Optional<ScramUser> findScramUser(String name, ScramMechanism mechanism) {
+    Optional<Token> match = findByName(name);
+    if (match.isEmpty()) {
+      pollNow();
+      match = findByName(name);
     }
-    return known
+    return match
         .filter(token -> !token.isExpired(clock.instant()))
         .map(
             token ->
-                new Claimed(
-                    principal(token),
-                    token.scram().stream().filter(v -> v.mechanism() == mechanism).findAny()));
+                new ScramUser(
+                    toPrincipal(token),
+                    token.scramVerifiers().stream()
+                        .filter(verifier -> verifier.mechanism() == mechanism)
+                        .findAny()));
   }
 
-  private Optional<Token> named(String name) {
-    return byId.values().stream().filter(token -> token.name().equals(name)).findAny();
+  private Optional<Token> findByName(String name) {
+    return tokensById.values().stream().filter(token -> token.name().equals(name)).findAny();
   }
 
-  private Optional<Token> find(Secret secret) {
-    Token token = byId.get(secret.id());
+  private Optional<Token> verify(Secret secret) {
+    Token token = tokensById.get(secret.id());
     if (token == null) {
-      lookNow();
-      token = byId.get(secret.id());
+      pollNow();
+      token = tokensById.get(secret.id());
     }
     return token != null
             && MessageDigest.isEqual(secret.hash(), HexFormat.of().parseHex(token.hash()))
@@ -138,30 +152,32 @@ public final class TokenRegistry implements Authenticator, AutoCloseable {
         : Optional.empty();
   }
 
-  /** Has the watch look, and waits for it. */
-  private void lookNow() {
+  /** Checks the file on the reload thread, and blocks until the check has finished. */
+  private void pollNow() {
     try {
-      watch.submit(this::look).get();
+      reloadExecutor.submit(this::poll).get();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | RejectedExecutionException e) {
-      LOG.debug("tokens were not looked at", e); // the server is stopping
+      LOG.debug("skipped token reload", e); // the server is stopping
     }
   }
 
-  private static Principal principal(Token token) {
+  private static Principal toPrincipal(Token token) {
     return new Principal(
-        token.name(), token.rights(), token.limits(), token.id(), Authentication.TOKEN);
+        token.name(), token.permissions(), token.limits(), token.id(), Authentication.TOKEN);
   }
 
   @Override
   public boolean isValid(Principal principal) {
-    Token token = byId.get(principal.credentialId());
-    return token != null && !token.isExpired(clock.instant()) && principal(token).equals(principal);
+    Token token = tokensById.get(principal.credentialId());
+    return token != null
+        && !token.isExpired(clock.instant())
+        && toPrincipal(token).equals(principal);
   }
 
   @Override
   public void close() {
-    watch.shutdownNow();
+    reloadExecutor.shutdownNow();
   }
 }

@@ -2,25 +2,29 @@ package io.ottla.security.token;
 
 import java.io.IOException;
 
-/** Has the other nodes agree to a change of the tokens before it counts. Thread-safe. */
+/**
+ * Commits token changes through the controller quorum before they take effect. Implementations must
+ * be thread-safe.
+ */
 @FunctionalInterface
 public interface TokenReplicator {
   /**
-   * Replaces the text of the file of tokens, here and on all other nodes.
+   * Replaces the contents of the token file on all nodes. Blocks until the change is committed.
    *
-   * @return false if the file has another text than {@code before} by now; nothing was changed then
-   * @throws TokenRefusedException if the new text cannot be shared; nothing was changed then
-   * @throws NotAgreedException if the nodes have not agreed in time. This file is as it was, but
-   *     they may still agree on the change
+   * @return false, without changing anything, if the file no longer has the expected contents
+   * @throws TokenChangeRejectedException if the new contents cannot be replicated; nothing has
+   *     changed
+   * @throws NotCommittedException if the change was not committed in time. The local file is
+   *     unchanged, but the change may still be committed later
    */
-  boolean replace(String before, String after) throws IOException, TokenRefusedException;
+  boolean replace(String expected, String updated) throws IOException, TokenChangeRejectedException;
 
-  /** Signals that the nodes have not agreed in time. */
-  final class NotAgreedException extends IOException {
+  /** Thrown when a token change was not committed in time. Its outcome is unknown. */
+  final class NotCommittedException extends IOException {
     private static final long serialVersionUID = 1;
 
-    /** Creates an exception; the reason is a part of a sentence. */
-    public NotAgreedException(String reason) {
+    /** Creates an exception whose reason is a clause to be embedded in an error message. */
+    public NotCommittedException(String reason) {
       super(reason);
     }
   }

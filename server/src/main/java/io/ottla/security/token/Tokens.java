@@ -4,7 +4,7 @@ import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.scram.ScramMechanism;
 import io.ottla.security.scram.ScramVerifier;
-import io.ottla.security.token.TokenReplicator.NotAgreedException;
+import io.ottla.security.token.TokenReplicator.NotCommittedException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -16,71 +16,88 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Creates and revokes the tokens of a file. Thread-safe, also between processes. */
+/**
+ * Creates, lists and revokes the tokens in a {@link TokenFile}. Safe for use by multiple threads
+ * and processes.
+ */
 public final class Tokens {
   private static final int MAX_TOKENS = 10_000;
 
-  /** The tries of a change, each of which is lost if somebody else changes the tokens first. */
-  private static final int MOST_TRIES = 5;
+  /**
+   * The maximum number of attempts at a replicated change. An attempt fails if the tokens are
+   * modified concurrently.
+   */
+  private static final int MAX_ATTEMPTS = 5;
 
   private final TokenFile file;
   private final InstantSource clock;
 
-  /** Shares each change with other nodes; null if there are none. */
-  private volatile @Nullable TokenReplicator agreement;
+  /** Replicates changes to the other nodes; null in a single-node deployment. */
+  private volatile @Nullable TokenReplicator replicator;
 
   public Tokens(TokenFile file, InstantSource clock) {
     this.file = file;
     this.clock = clock;
   }
 
-  /** Makes each change from now on only if all nodes agree to it. */
-  public void changeBy(TokenReplicator ofAllNodes) {
-    agreement = ofAllNodes;
+  /**
+   * Routes all subsequent changes through the replicator, so that they take effect only once
+   * committed.
+   */
+  public void setReplicator(TokenReplicator newReplicator) {
+    replicator = newReplicator;
   }
 
-  private void change(TokenFile.TokenChange change) throws IOException, TokenRefusedException {
-    TokenReplicator ofAllNodes = agreement;
-    if (ofAllNodes == null) {
-      file.change(change);
+  private void update(TokenFile.TokenChange change)
+      throws IOException, TokenChangeRejectedException {
+    TokenReplicator currentReplicator = replicator;
+    if (currentReplicator == null) {
+      file.update(change);
       return;
     }
-    for (int tries = 0; tries < MOST_TRIES; tries++) {
-      String before = file.text();
-      if (ofAllNodes.replace(before, file.changed(before, change))) {
+    for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      String current = file.readText();
+      if (currentReplicator.replace(current, file.previewUpdate(current, change))) {
         return;
       }
     }
-    throw new NotAgreedException("the tokens are being changed by others");
+    throw new NotCommittedException("the tokens are being modified concurrently");
   }
 
-  /** The file of these tokens. */
+  /** Returns the underlying token file. */
   public TokenFile file() {
     return file;
   }
 
-  /** A new token, with the secret that nobody can look up later. */
-  public record Created(Token token, Secret secret) {}
+  /** A newly created token with its secret, which cannot be retrieved later. */
+  public record CreatedToken(Token token, Secret secret) {}
 
-  /** Returns all tokens, expired ones included, in the order of their creation. */
+  /** Returns all tokens in creation order, including expired ones. */
   public List<Token> list() throws IOException {
     return file.exists() ? file.read() : List.of();
   }
 
   /**
-   * Creates a token.
+   * Creates a token without rate limits.
    *
-   * @param lifetime the time after which the token expires; empty for never
+   * @param lifetime the time until the token expires; empty if it never does
    */
-  public Created create(String name, Permissions rights, Optional<Duration> lifetime)
-      throws IOException, TokenRefusedException {
-    return create(name, rights, RateLimits.NONE, lifetime);
+  public CreatedToken create(String name, Permissions permissions, Optional<Duration> lifetime)
+      throws IOException, TokenChangeRejectedException {
+    return create(name, permissions, RateLimits.NONE, lifetime);
   }
 
-  /** Creates a token whose users may use no more than this in a second. */
-  public Created create(
-      String name, Permissions rights, RateLimits limits, Optional<Duration> lifetime)
-      throws IOException, TokenRefusedException {
+  /**
+   * Creates a token and stores it durably.
+   *
+   * @param lifetime the time until the token expires; empty if it never does
+   * @throws TokenChangeRejectedException if an unexpired token has the same name, or there are too
+   *     many tokens
+   * @throws IllegalArgumentException if the name is malformed
+   */
+  public CreatedToken create(
+      String name, Permissions permissions, RateLimits limits, Optional<Duration> lifetime)
+      throws IOException, TokenChangeRejectedException {
     Secret secret = Secret.random();
     Instant now = clock.instant();
     Token token =
@@ -91,44 +108,54 @@ public final class Tokens {
             Arrays.stream(ScramMechanism.values())
                 .map(mechanism -> ScramVerifier.of(mechanism, name, secret.reveal()))
                 .toList(),
-            rights,
+            permissions,
             limits,
             now,
             lifetime.map(now::plus));
-    change(before -> with(before, token, now));
-    return new Created(token, secret);
+    update(current -> withToken(current, token, now));
+    return new CreatedToken(token, secret);
   }
 
-  /** Returns the tokens with one more. The name of an expired token may be used again. */
-  private static List<Token> with(List<Token> before, Token token, Instant now)
-      throws TokenRefusedException {
-    List<Token> after = new ArrayList<>(before);
-    after.removeIf(old -> old.name().equals(token.name()) && old.isExpired(now));
-    if (after.stream().anyMatch(old -> old.name().equals(token.name()))) {
-      throw new TokenRefusedException(
-          "there is a token " + token.name() + " already: revoke it first, or take another name");
+  /**
+   * Returns a copy of the list with the token added. An expired token of the same name is removed.
+   */
+  private static List<Token> withToken(List<Token> current, Token token, Instant now)
+      throws TokenChangeRejectedException {
+    List<Token> updated = new ArrayList<>(current);
+    updated.removeIf(existing -> existing.name().equals(token.name()) && existing.isExpired(now));
+    if (updated.stream().anyMatch(existing -> existing.name().equals(token.name()))) {
+      throw new TokenChangeRejectedException(
+          "token " + token.name() + " already exists: revoke it first, or choose another name");
     }
-    if (after.size() >= MAX_TOKENS) {
-      throw new TokenRefusedException(
-          "there are " + MAX_TOKENS + " tokens already: revoke some first");
+    if (updated.size() >= MAX_TOKENS) {
+      throw new TokenChangeRejectedException(
+          "the limit of " + MAX_TOKENS + " tokens has been reached: revoke some first");
     }
-    after.add(token);
-    return after;
+    updated.add(token);
+    return updated;
   }
 
-  /** Revokes the token with this name, or else the one with this id. Returns the token. */
-  public Token revoke(String nameOrId) throws IOException, TokenRefusedException {
+  /**
+   * Revokes a token, which is looked up first by name and then by id.
+   *
+   * @return the revoked token
+   * @throws TokenChangeRejectedException if there is no such token
+   */
+  public Token revoke(String nameOrId) throws IOException, TokenChangeRejectedException {
     List<Token> revoked = new ArrayList<>();
-    change(
-        before -> {
-          Token found =
-              before.stream()
+    update(
+        current -> {
+          Token match =
+              current.stream()
                   .filter(token -> token.name().equals(nameOrId))
                   .findAny()
-                  .or(() -> before.stream().filter(t -> t.id().equals(nameOrId)).findAny())
-                  .orElseThrow(() -> new TokenRefusedException("there is no token " + nameOrId));
-          revoked.add(found);
-          return before.stream().filter(token -> !token.id().equals(found.id())).toList();
+                  .or(() -> current.stream().filter(token -> token.id().equals(nameOrId)).findAny())
+                  .orElseThrow(
+                      () ->
+                          new TokenChangeRejectedException(
+                              "token " + nameOrId + " does not exist"));
+          revoked.add(match);
+          return current.stream().filter(token -> !token.id().equals(match.id())).toList();
         });
     return revoked.getLast();
   }

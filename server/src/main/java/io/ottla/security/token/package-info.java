@@ -1,6 +1,6 @@
 /**
- * Tokens: secrets that programs send to show who they are. The file of tokens, and its live view in
- * a server.
+ * API tokens, the secrets with which clients authenticate: the token file, and its in-memory view
+ * in a running server.
  */
 @NullMarked
 package io.ottla.security.token;

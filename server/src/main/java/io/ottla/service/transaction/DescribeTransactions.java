@@ -22,7 +22,7 @@ public record DescribeTransactions(TopicDirectory directory) {
   /** Returns whether the caller may see an id, whatever it writes to. */
   public boolean shows(ServingCluster cluster, String name) {
     return directory.permit().isUnlimited()
-        || directory.permit().rights().allowTransactionalId(cluster.name(), name);
+        || directory.permit().rights().allowsTransactionalId(cluster.name(), name);
   }
 
   /** Returns the open transactions whose ids or topics the caller may see, the oldest first. */

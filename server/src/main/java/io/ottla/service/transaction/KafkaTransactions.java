@@ -158,7 +158,7 @@ public record KafkaTransactions(Permissions caller, TransactionCoordinators home
   }
 
   private ServiceResult<TransactionCoordinator> home(ServingCluster cluster, String name) {
-    if (!caller.allowTransactionalId(cluster.name(), name)) {
+    if (!caller.allowsTransactionalId(cluster.name(), name)) {
       return ServiceResult.rejected(
           ErrorCode.FORBIDDEN, "your rights do not include this transactional id");
     }

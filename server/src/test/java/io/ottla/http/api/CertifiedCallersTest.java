@@ -82,7 +82,7 @@ class CertifiedCallersTest {
         ServedDeployment.open(
             directory.resolve("data"),
             new HttpServer.Security(
-                AuthenticatorChain.guardedBy(List.of(watch), Optional.of(certificates)),
+                AuthenticatorChain.of(List.of(watch), Optional.of(certificates)),
                 Optional.empty(),
                 Optional.of(identity),
                 new AllowedOrigins("127.0.0.1", true, Set.of(), Set.of())));

@@ -169,7 +169,7 @@ class PermissionsTest {
         ServedDeployment.open(
             directory.resolve("data"),
             new HttpServer.Security(
-                AuthenticatorChain.guardedBy(List.of(watch)),
+                AuthenticatorChain.of(List.of(watch)),
                 Optional.of(tokens),
                 Optional.empty(),
                 AllowedOrigins.of("127.0.0.1")));

@@ -79,7 +79,7 @@ class TlsTest {
   private SSLContext trusting(Path authorities) throws Exception {
     KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
     store.load(null, null);
-    store.setCertificateEntry("ca", Pem.certificates(authorities).getFirst());
+    store.setCertificateEntry("ca", Pem.readCertificates(authorities).getFirst());
     TrustManagerFactory trust =
         TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
     trust.init(store);
@@ -110,7 +110,7 @@ class TlsTest {
   @Test
   void theMetricsSayWhenTheCertificateEnds() throws Exception {
     long endSeconds =
-        Pem.certificates(certificate).getFirst().getNotAfter().toInstant().getEpochSecond();
+        Pem.readCertificates(certificate).getFirst().getNotAfter().toInstant().getEpochSecond();
 
     try (HttpClient client = client()) {
       MetricsPage page = MetricsPage.parse(ask(client, "https", "/metrics").body());

@@ -12,7 +12,7 @@ import io.ottla.security.authorization.Permissions;
 import io.ottla.security.authorization.Permissions.Role;
 import io.ottla.security.token.Token;
 import io.ottla.security.token.TokenFile;
-import io.ottla.security.token.TokenReplicator.NotAgreedException;
+import io.ottla.security.token.TokenReplicator.NotCommittedException;
 import io.ottla.security.token.Tokens;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -35,9 +35,9 @@ class NotAgreedTokensTest {
             new TokenFile(new SystemDisk(), directory.resolve("tokens.json")),
             InstantSource.system());
     tokens.create("me", new Permissions(Optional.of(Role.ADMIN), List.of()), Optional.empty());
-    tokens.changeBy(
+    tokens.setReplicator(
         (_, _) -> {
-          throw new NotAgreedException("no node leads");
+          throw new NotCommittedException("no node leads");
         });
   }
 

@@ -204,7 +204,7 @@ class AddressLimitsTest {
       throws Exception {
     KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
     store.load(null, null);
-    store.setCertificateEntry("ca", Pem.certificates(authority.certificate()).getFirst());
+    store.setCertificateEntry("ca", Pem.readCertificates(authority.certificate()).getFirst());
     TrustManagerFactory trust =
         TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
     trust.init(store);

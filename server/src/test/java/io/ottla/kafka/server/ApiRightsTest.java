@@ -126,9 +126,9 @@ class ApiRightsTest {
     boolean isAllowed(Permissions rights) {
       return (!(key == ApiKeys.TXN_OFFSET_COMMIT
                   || (key == ApiKeys.DESCRIBE_TRANSACTIONS
-                      && !rights.allowEverywhere(Action.DESCRIBE)))
-              || rights.allowTransactionalId("c1", "t"))
-          && rights.allow(
+                      && !rights.allowsEverywhere(Action.DESCRIBE)))
+              || rights.allowsTransactionalId("c1", "t"))
+          && rights.allows(
               ApiPermission.of(key).action().orElseThrow(), Optional.of("c1"), topic, group);
     }
   }
@@ -141,7 +141,7 @@ class ApiRightsTest {
             new KafkaServer.Config(
                 "127.0.0.1",
                 TestService.HTTP_URL,
-                AuthenticatorChain.guardedBy(List.of(new Trusting())),
+                AuthenticatorChain.of(List.of(new Trusting())),
                 Optional.empty(),
                 100,
                 new MemoryPool(64 << 20),

@@ -88,7 +88,7 @@ class SecuredClientsTest {
     token("first");
     watch = TokenRegistry.start(file, InstantSource.system());
     AuthenticatorChain entrance =
-        AuthenticatorChain.guardedBy(
+        AuthenticatorChain.of(
             List.of(watch),
             Optional.of(
                 new ClientCertificates(
@@ -305,8 +305,7 @@ class SecuredClientsTest {
   /** Returns what the first answer of SCRAM has behind its nonce: the salt and the iterations. */
   private static String saltOf(String name) throws InterruptedException {
     var session =
-        new SaslSession(
-            AuthenticatorChain.guardedBy(List.of(watch)), InetAddress.getLoopbackAddress());
+        new SaslSession(AuthenticatorChain.of(List.of(watch)), InetAddress.getLoopbackAddress());
     session.handshake(new SaslHandshakeRequestData().setMechanism("SCRAM-SHA-256"));
     byte[] first = ("n,,n=" + name + ",r=nonce").getBytes(UTF_8);
     var answer = session.authenticate(new SaslAuthenticateRequestData().setAuthBytes(first));

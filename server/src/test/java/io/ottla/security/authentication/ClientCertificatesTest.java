@@ -24,10 +24,10 @@ class ClientCertificatesTest {
   private static final Permissions PRODUCE = Permissions.parse("produce:orders");
   private static final Permissions DESCRIBE = Permissions.parse("describe:*");
 
-  /** All tests share the authority here, which the first of them makes. */
+  /** Holds the certificate authority that all tests use. */
   @TempDir private static Path directory;
 
-  /** Later than the moment at which the certificates are made. */
+  /** Starts in the future, so that certificates issued during the test are already valid. */
   private volatile Instant now = Instant.now().plusSeconds(600);
 
   private final InstantSource clock = () -> now;
@@ -35,52 +35,57 @@ class ClientCertificatesTest {
   private CertificateAuthority authority;
 
   @BeforeEach
-  void open() throws IOException {
+  void trustAuthority() throws IOException {
     authority = TestCertificates.copyTo(directory.resolve("a"));
-    authorities.replace(Pem.certificates(authority.certificate()));
+    authorities.replace(Pem.readCertificates(authority.certificate()));
   }
 
-  private CertificateAuthority authority(String name) throws IOException {
+  private CertificateAuthority openAuthority(String name) throws IOException {
     return CertificateAuthority.open(new SystemDisk(), directory.resolve(name));
   }
 
-  private ClientCertificates with(Map<String, Permissions> rights) {
-    return new ClientCertificates(authorities, rights, clock);
+  private ClientCertificates authenticator(Map<String, Permissions> permissions) {
+    return new ClientCertificates(authorities, permissions, clock);
   }
 
   @Test
-  void eachNameInACertificateGivesItsRights() throws IOException {
+  void grantsPermissionsOfEveryNameInCertificate() throws IOException {
     List<X509Certificate> chain =
-        Pem.certificates(authority.issue("shop", List.of("shop.example.org", "10.0.0.9")));
+        Pem.readCertificates(authority.issue("shop", List.of("shop.example.org", "10.0.0.9")));
 
-    assertThat(with(Map.of("shop", PRODUCE)).authenticate(chain).orElseThrow().rights())
-        .isEqualTo(PRODUCE);
-    assertThat(with(Map.of("CN = shop", PRODUCE)).authenticate(chain).orElseThrow().rights())
+    assertThat(
+            authenticator(Map.of("shop", PRODUCE)).authenticate(chain).orElseThrow().permissions())
         .isEqualTo(PRODUCE);
     assertThat(
-            with(Map.of("shop.example.org", PRODUCE, "10.0.0.9", DESCRIBE))
+            authenticator(Map.of("CN = shop", PRODUCE))
                 .authenticate(chain)
                 .orElseThrow()
-                .rights()
+                .permissions())
+        .isEqualTo(PRODUCE);
+    assertThat(
+            authenticator(Map.of("shop.example.org", PRODUCE, "10.0.0.9", DESCRIBE))
+                .authenticate(chain)
+                .orElseThrow()
+                .permissions()
                 .grants())
         .hasSize(2);
   }
 
   @Test
-  void whoIsNotListedIsKnownWithoutRights() throws IOException {
-    List<X509Certificate> chain = Pem.certificates(authority.issueForClient("stranger"));
+  void unlistedSubjectIsAuthenticatedWithoutPermissions() throws IOException {
+    List<X509Certificate> chain = Pem.readCertificates(authority.issueForClient("stranger"));
 
-    Principal stranger = with(Map.of("shop", PRODUCE)).authenticate(chain).orElseThrow();
+    Principal principal = authenticator(Map.of("shop", PRODUCE)).authenticate(chain).orElseThrow();
 
-    assertThat(stranger.name()).isEqualTo("CN=stranger");
-    assertThat(stranger.rights()).isEqualTo(Permissions.NONE);
+    assertThat(principal.name()).isEqualTo("CN=stranger");
+    assertThat(principal.permissions()).isEqualTo(Permissions.NONE);
   }
 
   @Test
-  void anExpiredCertificateIsOutAlsoOnceItWasKnown() throws IOException {
+  void rejectsCachedCertificateOutsideItsValidityPeriod() throws IOException {
     List<X509Certificate> chain =
-        Pem.certificates(authority.certificate().resolveSibling("shop.pem"));
-    ClientCertificates certificates = with(Map.of("shop", PRODUCE));
+        Pem.readCertificates(authority.certificate().resolveSibling("shop.pem"));
+    ClientCertificates certificates = authenticator(Map.of("shop", PRODUCE));
     assertThat(certificates.authenticate(chain)).isPresent();
 
     now = chain.getFirst().getNotAfter().toInstant();
@@ -91,16 +96,16 @@ class ClientCertificatesTest {
   }
 
   @Test
-  void aCertificateIsOutWithItsAuthority() throws IOException {
+  void rejectsCertificateAfterItsAuthorityIsRemoved() throws IOException {
     List<X509Certificate> chain =
-        Pem.certificates(authority.certificate().resolveSibling("shop.pem"));
-    ClientCertificates certificates = with(Map.of("shop", PRODUCE));
+        Pem.readCertificates(authority.certificate().resolveSibling("shop.pem"));
+    ClientCertificates certificates = authenticator(Map.of("shop", PRODUCE));
     assertThat(certificates.authenticate(chain)).isPresent();
 
-    authorities.replace(Pem.certificates(authority("b").certificate()));
+    authorities.replace(Pem.readCertificates(openAuthority("b").certificate()));
     assertThat(certificates.authenticate(chain)).isEmpty();
 
-    authorities.replace(Pem.certificates(authority.certificate()));
+    authorities.replace(Pem.readCertificates(authority.certificate()));
     assertThat(certificates.authenticate(chain)).isPresent();
   }
 }

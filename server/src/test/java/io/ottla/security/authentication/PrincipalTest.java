@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class PrincipalTest {
   @Test
-  void aNameCannotBeginANewLineInALog() {
+  void sanitizesControlCharactersInNameToPreventLogInjection() {
     Principal principal =
         new Principal(
             "Zoë\r\n2026 INFO \u001b[2J\u2028",

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class QuotaTrackerTest {
   private long nowNanos;
 
-  private final TimeMeter time =
+  private final TimeMeter timeMeter =
       new TimeMeter() {
         @Override
         public long currentTimeNanos() {
@@ -24,44 +24,46 @@ class QuotaTrackerTest {
         }
       };
 
-  private static OptionalLong of(long limit) {
+  private static OptionalLong limitOf(long limit) {
     return OptionalLong.of(limit);
   }
 
   @Test
-  void moreRequestsThanTheLimitHaveToWait() {
-    QuotaTracker meter =
-        new QuotaTracker(new RateLimits(of(10), OptionalLong.empty(), OptionalLong.empty()), time);
+  void throttlesRequestsAboveRateLimit() {
+    QuotaTracker tracker =
+        new QuotaTracker(
+            new RateLimits(limitOf(10), OptionalLong.empty(), OptionalLong.empty()), timeMeter);
     for (int i = 0; i < 10; i++) {
-      assertThat(meter.request()).isZero();
+      assertThat(tracker.tryAcquireRequest()).isZero();
     }
 
-    assertThat(meter.request()).isEqualTo(Duration.ofMillis(100));
+    assertThat(tracker.tryAcquireRequest()).isEqualTo(Duration.ofMillis(100));
 
     nowNanos += Duration.ofMillis(100).toNanos();
-    assertThat(meter.request()).isZero();
-    assertThat(meter.request()).isPositive();
+    assertThat(tracker.tryAcquireRequest()).isZero();
+    assertThat(tracker.tryAcquireRequest()).isPositive();
   }
 
   @Test
-  void bytesAreOwedAndThenWaitedFor() {
-    QuotaTracker meter =
-        new QuotaTracker(new RateLimits(OptionalLong.empty(), of(1024), of(2048)), time);
+  void bytesAboveQuotaDelayLaterRequests() {
+    QuotaTracker tracker =
+        new QuotaTracker(
+            new RateLimits(OptionalLong.empty(), limitOf(1024), limitOf(2048)), timeMeter);
 
-    assertThat(meter.received(3 * 1024)).isEqualTo(Duration.ofSeconds(2));
-    assertThat(meter.request()).isGreaterThan(Duration.ofSeconds(1));
+    assertThat(tracker.recordReceived(3 * 1024)).isEqualTo(Duration.ofSeconds(2));
+    assertThat(tracker.tryAcquireRequest()).isGreaterThan(Duration.ofSeconds(1));
 
     nowNanos += Duration.ofMillis(2100).toNanos();
-    assertThat(meter.request()).isZero();
-    assertThat(meter.sent(2048)).isZero();
-    assertThat(meter.sent(2048)).isEqualTo(Duration.ofSeconds(1));
+    assertThat(tracker.tryAcquireRequest()).isZero();
+    assertThat(tracker.recordSent(2048)).isZero();
+    assertThat(tracker.recordSent(2048)).isEqualTo(Duration.ofSeconds(1));
   }
 
   @Test
-  void withoutLimitsNothingWaits() {
-    assertThat(QuotaTracker.UNLIMITED.received(Long.MAX_VALUE)).isZero();
-    assertThat(QuotaTracker.UNLIMITED.request()).isZero();
-    assertThatThrownBy(() -> new RateLimits(of(0), OptionalLong.empty(), OptionalLong.empty()))
+  void unlimitedTrackerNeverThrottles() {
+    assertThat(QuotaTracker.UNLIMITED.recordReceived(Long.MAX_VALUE)).isZero();
+    assertThat(QuotaTracker.UNLIMITED.tryAcquireRequest()).isZero();
+    assertThatThrownBy(() -> new RateLimits(limitOf(0), OptionalLong.empty(), OptionalLong.empty()))
         .hasMessageContaining("at least 1");
   }
 }

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class GrantTest {
   private static boolean allows(String grant, Action action, String topic, String group) {
     return Permissions.of(List.of(Grant.parse(grant)))
-        .allow(action, Optional.of("c1"), Optional.of(topic), Optional.ofNullable(group));
+        .allows(action, Optional.of("c1"), Optional.of(topic), Optional.ofNullable(group));
   }
 
   @ParameterizedTest
@@ -27,7 +27,7 @@ class GrantTest {
         "consume:c1/*@billing-*",
         "consume:c*/orders-*"
       })
-  void aGrantIsReadFromItsOwnText(String text) {
+  void grantRoundTripsThroughText(String text) {
     assertThat(Grant.parse(text)).hasToString(text);
   }
 
@@ -41,14 +41,14 @@ class GrantTest {
     "produce:/orders, a pattern is a name",
     "consume:orders@, a pattern is a name"
   })
-  void whatIsNoGrantIsRefusedWithTheReason(String text, String reason) {
+  void rejectsMalformedGrantWithReason(String text, String reason) {
     assertThatThrownBy(() -> Grant.parse(text))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(reason);
   }
 
   @Test
-  void aNameIsMeantExactlyAndAStarMeansABeginning() {
+  void nameMatchesExactlyAndTrailingStarMatchesPrefix() {
     assertThat(allows("produce:orders", Action.PRODUCE, "orders", null)).isTrue();
     assertThat(allows("produce:orders", Action.PRODUCE, "orders-2", null)).isFalse();
     assertThat(allows("produce:orders-*", Action.PRODUCE, "orders-2", null)).isTrue();
@@ -57,7 +57,7 @@ class GrantTest {
   }
 
   @Test
-  void whoMayReadOrWriteMayAlsoSeeWhatItIs() {
+  void produceAndConsumeImplyDescribe() {
     assertThat(allows("produce:orders", Action.DESCRIBE, "orders", null)).isTrue();
     assertThat(allows("consume:orders", Action.DESCRIBE, "orders", null)).isTrue();
     assertThat(allows("produce:orders", Action.CONSUME, "orders", null)).isFalse();
@@ -66,47 +66,49 @@ class GrantTest {
   }
 
   @Test
-  void aGroupIsOnlyAskedForWhereThereIsOne() {
+  void groupPatternAppliesOnlyToRequestsWithGroup() {
     assertThat(allows("consume:orders@billing", Action.CONSUME, "orders", "billing")).isTrue();
     assertThat(allows("consume:orders@billing", Action.CONSUME, "orders", "other")).isFalse();
     assertThat(allows("consume:orders@billing", Action.CONSUME, "orders", null)).isTrue();
   }
 
   @Test
-  void twoGrantsAreNotMixed() {
-    Permissions rights =
+  void topicAndGroupMustMatchSameGrant() {
+    Permissions permissions =
         Permissions.of(List.of(Grant.parse("consume:a@x"), Grant.parse("consume:b@y")));
 
-    assertThat(rights.allow(Action.CONSUME, Optional.of("c1"), Optional.of("a"), Optional.of("y")))
+    assertThat(
+            permissions.allows(
+                Action.CONSUME, Optional.of("c1"), Optional.of("a"), Optional.of("y")))
         .isFalse();
   }
 
   @Test
-  void onlyAnAdministratorManagesTokens() {
-    assertThat(Permissions.of(Role.OPERATOR).allow(Action.OPERATE)).isTrue();
-    assertThat(Permissions.of(Role.OPERATOR).allow(Action.ADMINISTER)).isFalse();
-    assertThat(Permissions.of(Role.ADMIN).allow(Action.ADMINISTER)).isTrue();
-    assertThat(Permissions.NONE.allow(Action.DESCRIBE)).isFalse();
+  void onlyAdminRoleAllowsAdministration() {
+    assertThat(Permissions.of(Role.OPERATOR).allows(Action.OPERATE)).isTrue();
+    assertThat(Permissions.of(Role.OPERATOR).allows(Action.ADMINISTER)).isFalse();
+    assertThat(Permissions.of(Role.ADMIN).allows(Action.ADMINISTER)).isTrue();
+    assertThat(Permissions.NONE.allows(Action.DESCRIBE)).isFalse();
   }
 
   @Test
-  void everywhereMeansWithoutAnyPattern() {
-    assertThat(Permissions.of(List.of(Grant.parse("describe:*"))).allowEverywhere(Action.DESCRIBE))
+  void globalPermissionRequiresUnrestrictedGrant() {
+    assertThat(Permissions.of(List.of(Grant.parse("describe:*"))).allowsEverywhere(Action.DESCRIBE))
         .isTrue();
     assertThat(
-            Permissions.of(List.of(Grant.parse("describe:c1/*"))).allowEverywhere(Action.DESCRIBE))
+            Permissions.of(List.of(Grant.parse("describe:c1/*"))).allowsEverywhere(Action.DESCRIBE))
         .isFalse();
-    assertThat(Permissions.parse("produce:*").allowEverywhere(Action.PRODUCE)).isTrue();
-    assertThat(Permissions.parse("produce:*").allowEverywhere(Action.DESCRIBE))
-        .as("who only appends does not see consumer groups")
+    assertThat(Permissions.parse("produce:*").allowsEverywhere(Action.PRODUCE)).isTrue();
+    assertThat(Permissions.parse("produce:*").allowsEverywhere(Action.DESCRIBE))
+        .as("a produce grant must not allow describing consumer groups")
         .isFalse();
   }
 
   @Test
-  void aGrantToProduceLimitsTransactionalIds() {
-    Permissions rights = Permissions.parse("produce:c1/orders@shop-* consume:orders@billing");
-    assertThat(rights.allowTransactionalId("c1", "shop-1")).isTrue();
-    assertThat(rights.allowTransactionalId("c2", "shop-1")).isFalse();
-    assertThat(rights.allowTransactionalId("c1", "billing")).isFalse();
+  void produceGrantRestrictsTransactionalIds() {
+    Permissions permissions = Permissions.parse("produce:c1/orders@shop-* consume:orders@billing");
+    assertThat(permissions.allowsTransactionalId("c1", "shop-1")).isTrue();
+    assertThat(permissions.allowsTransactionalId("c2", "shop-1")).isFalse();
+    assertThat(permissions.allowsTransactionalId("c1", "billing")).isFalse();
   }
 }

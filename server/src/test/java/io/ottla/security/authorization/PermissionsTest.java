@@ -10,27 +10,28 @@ import org.junit.jupiter.api.Test;
 
 class PermissionsTest {
   @Test
-  void aTextStandsForRightsAndTheOtherWayRound() {
-    Permissions rights = Permissions.parse("operator consume:c1/orders-*@billing  produce:orders");
+  void permissionsRoundTripThroughText() {
+    Permissions permissions =
+        Permissions.parse("operator consume:c1/orders-*@billing  produce:orders");
 
-    assertThat(rights.role()).contains(Role.OPERATOR);
-    assertThat(rights.grants()).hasSize(2);
-    assertThat(Permissions.parse(rights.toString())).isEqualTo(rights);
+    assertThat(permissions.role()).contains(Role.OPERATOR);
+    assertThat(permissions.grants()).hasSize(2);
+    assertThat(Permissions.parse(permissions.toString())).isEqualTo(permissions);
     assertThatThrownBy(() -> Permissions.parse("boss"))
         .hasMessageContaining("a role is admin or operator");
     assertThatThrownBy(() -> Permissions.parse("")).isInstanceOf(IllegalArgumentException.class);
   }
 
   @Test
-  void theRightsOfSeveralNamesAddUp() {
-    Map<String, Permissions> listed =
+  void mergesPermissionsOfMultipleNames() {
+    Map<String, Permissions> permissionsByName =
         Map.of(
             "web", Permissions.parse("produce:orders"),
             "ops", Permissions.parse("operator"),
             "root", Permissions.parse("admin"));
 
-    assertThat(Permissions.ofNames(List.of("web", "ops", "root", "web", "else"), listed))
+    assertThat(Permissions.ofNames(List.of("web", "ops", "root", "web", "else"), permissionsByName))
         .isEqualTo(Permissions.parse("admin produce:orders"));
-    assertThat(Permissions.ofNames(List.of("else"), listed)).isEqualTo(Permissions.NONE);
+    assertThat(Permissions.ofNames(List.of("else"), permissionsByName)).isEqualTo(Permissions.NONE);
   }
 }

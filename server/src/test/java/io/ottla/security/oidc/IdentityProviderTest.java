@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class IdentityProviderTest {
   private static final String ISSUER = "https://id.example.org/realm";
-  private static final Map<String, Permissions> RIGHTS =
+  private static final Map<String, Permissions> PERMISSIONS =
       Map.of(
           "ops",
           Permissions.parse("operator"),
@@ -51,18 +51,18 @@ class IdentityProviderTest {
   private IdentityProvider provider;
 
   @BeforeEach
-  void start() throws Exception {
+  void createProvider() throws Exception {
     key = new ECKeyGenerator(Curve.P_256).keyID("k1").generate();
-    Path keys = Files.writeString(directory.resolve("keys.json"), publicKeys());
-    provider = new IdentityProvider(config(ISSUER, Optional.of(keys.toString())), clock);
+    Path jwksFile = Files.writeString(directory.resolve("keys.json"), publicKeys());
+    provider = new IdentityProvider(config(ISSUER, Optional.of(jwksFile.toString())), clock);
   }
 
   private String publicKeys() {
     return new JWKSet(key).toPublicJWKSet().toString();
   }
 
-  private static ProviderConfig config(String issuer, Optional<String> keys) {
-    return new ProviderConfig(issuer, "ottla", keys, "groups", RIGHTS);
+  private static ProviderConfig config(String issuer, Optional<String> jwksLocation) {
+    return new ProviderConfig(issuer, "ottla", jwksLocation, "groups", PERMISSIONS);
   }
 
   private JWTClaimsSet.Builder claims() {
@@ -74,73 +74,76 @@ class IdentityProviderTest {
         .claim("groups", List.of("web", "unknown"));
   }
 
-  private String signed(JWTClaimsSet.Builder claims, ECKey by) throws Exception {
+  private String sign(JWTClaimsSet.Builder claims, ECKey signingKey) throws Exception {
     SignedJWT token =
         new SignedJWT(
             new JWSHeader.Builder(JWSAlgorithm.ES256).keyID("k1").build(), claims.build());
-    token.sign(new ECDSASigner(by));
+    token.sign(new ECDSASigner(signingKey));
     return token.serialize();
   }
 
   @Test
-  void aSignedTokenGivesTheRightsOfItsGroups() throws Exception {
-    Principal ada = provider.authenticate(signed(claims(), key)).orElseThrow();
+  void signedTokenGrantsPermissionsOfItsGroups() throws Exception {
+    Principal principal = provider.authenticate(sign(claims(), key)).orElseThrow();
 
-    assertThat(ada.name()).isEqualTo("ada");
-    assertThat(ada.rights().allow(Action.PRODUCE)).isTrue();
-    assertThat(ada.rights().allow(Action.OPERATE)).isFalse();
-    Principal both =
-        provider.authenticate(signed(claims().claim("groups", "web ops"), key)).orElseThrow();
-    assertThat(both.rights().allow(Action.OPERATE)).isTrue();
+    assertThat(principal.name()).isEqualTo("ada");
+    assertThat(principal.permissions().allows(Action.PRODUCE)).isTrue();
+    assertThat(principal.permissions().allows(Action.OPERATE)).isFalse();
+    Principal memberOfBothGroups =
+        provider.authenticate(sign(claims().claim("groups", "web ops"), key)).orElseThrow();
+    assertThat(memberOfBothGroups.permissions().allows(Action.OPERATE)).isTrue();
   }
 
   @Test
-  void whatIsNotMeantForThisServerIsRefused() throws Exception {
-    ECKey strangers = new ECKeyGenerator(Curve.P_256).keyID("k1").generate();
+  void rejectsTokenWithInvalidSignatureOrClaims() throws Exception {
+    ECKey untrustedKey = new ECKeyGenerator(Curve.P_256).keyID("k1").generate();
 
-    assertThat(provider.authenticate(signed(claims(), strangers))).isEmpty();
-    assertThat(provider.authenticate(signed(claims().audience("other"), key))).isEmpty();
-    assertThat(provider.authenticate(signed(claims().issuer("https://evil"), key))).isEmpty();
-    assertThat(provider.authenticate(signed(claims().expirationTime(null), key))).isEmpty();
+    assertThat(provider.authenticate(sign(claims(), untrustedKey))).isEmpty();
+    assertThat(provider.authenticate(sign(claims().audience("other"), key))).isEmpty();
+    assertThat(provider.authenticate(sign(claims().issuer("https://evil"), key))).isEmpty();
+    assertThat(provider.authenticate(sign(claims().expirationTime(null), key))).isEmpty();
     assertThat(provider.authenticate(new PlainJWT(claims().build()).serialize())).isEmpty();
-    SignedJWT byPublicKey = new SignedJWT(new JWSHeader(JWSAlgorithm.HS256), claims().build());
-    byPublicKey.sign(new MACSigner(publicKeys().getBytes(StandardCharsets.UTF_8)));
-    assertThat(provider.authenticate(byPublicKey.serialize())).isEmpty();
+    SignedJWT hmacWithPublicKey =
+        new SignedJWT(new JWSHeader(JWSAlgorithm.HS256), claims().build());
+    hmacWithPublicKey.sign(new MACSigner(publicKeys().getBytes(StandardCharsets.UTF_8)));
+    assertThat(provider.authenticate(hmacWithPublicKey.serialize())).isEmpty();
     assertThat(provider.authenticate("a.b.c")).isEmpty();
     assertThat(provider.authenticate("")).isEmpty();
   }
 
   @Test
-  void aTokenEndsAtItsTimeAlsoOnceItIsKnown() throws Exception {
-    String token = signed(claims(), key);
-    Principal ada = provider.authenticate(token).orElseThrow();
+  void cachedTokenExpires() throws Exception {
+    String token = sign(claims(), key);
+    Principal principal = provider.authenticate(token).orElseThrow();
 
     now = now.plus(Duration.ofMinutes(10));
 
-    assertThat(provider.isValid(ada)).isFalse();
+    assertThat(provider.isValid(principal)).isFalse();
     assertThat(provider.authenticate(token)).isEmpty();
     Date past = Date.from(now.minusSeconds(1));
-    assertThat(provider.authenticate(signed(claims().expirationTime(past), key))).isEmpty();
+    assertThat(provider.authenticate(sign(claims().expirationTime(past), key))).isEmpty();
   }
 
   @Test
-  void withoutNamedKeysTheIssuerIsAsked() throws Exception {
+  void discoversKeysFromIssuerIfNoneAreConfigured() throws Exception {
     HttpServer issuer =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     String url = "http://127.0.0.1:" + issuer.getAddress().getPort();
-    answer(issuer, "/.well-known/openid-configuration", "{\"jwks_uri\":\"" + url + "/keys\"}");
-    answer(issuer, "/keys", publicKeys());
+    stubResponse(
+        issuer, "/.well-known/openid-configuration", "{\"jwks_uri\":\"" + url + "/keys\"}");
+    stubResponse(issuer, "/keys", publicKeys());
     issuer.start();
     try {
-      IdentityProvider asked = new IdentityProvider(config(url, Optional.empty()), clock);
+      IdentityProvider discoveringProvider =
+          new IdentityProvider(config(url, Optional.empty()), clock);
 
-      assertThat(asked.authenticate(signed(claims().issuer(url), key))).isPresent();
+      assertThat(discoveringProvider.authenticate(sign(claims().issuer(url), key))).isPresent();
     } finally {
       issuer.stop(0);
     }
   }
 
-  private static void answer(HttpServer server, String path, String body) {
+  private static void stubResponse(HttpServer server, String path, String body) {
     server.createContext(
         path,
         exchange -> {
@@ -152,7 +155,7 @@ class IdentityProviderTest {
   }
 
   @Test
-  void badSettingsAreRefused() {
+  void rejectsIssuerThatIsNotUrl() {
     assertThatThrownBy(() -> config("id.example.org", Optional.empty()))
         .isInstanceOf(IllegalArgumentException.class);
   }

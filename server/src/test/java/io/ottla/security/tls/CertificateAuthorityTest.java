@@ -19,67 +19,85 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The judge is {@code openssl}. */
+/** Tests certificate and key handling, with {@code openssl} as the reference implementation. */
 class CertificateAuthorityTest {
   @TempDir Path directory;
 
-  private CertificateAuthority open() throws IOException {
+  private CertificateAuthority openAuthority() throws IOException {
     return CertificateAuthority.open(new SystemDisk(), directory);
   }
 
-  private static String openssl(String[] first, String... more) throws Exception {
-    return openssl(Stream.concat(Stream.of(first), Stream.of(more)).toArray(String[]::new));
+  private static String openssl(String[] arguments, String... extraArguments) throws Exception {
+    return openssl(
+        Stream.concat(Stream.of(arguments), Stream.of(extraArguments)).toArray(String[]::new));
   }
 
   private static String openssl(String... arguments) throws Exception {
     List<String> command = new java.util.ArrayList<>(List.of("openssl"));
     command.addAll(List.of(arguments));
-    Process running = new ProcessBuilder(command).redirectErrorStream(true).start();
-    String said = new String(running.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    return running.waitFor() + " " + said;
+    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    return process.waitFor() + " " + output;
   }
 
   @Test
-  void itVouchesForWhatItIssuesAlsoAfterAnotherOpening() throws Exception {
-    String authority = open().certificate().toString();
-    Path server = open().issue("server", List.of("localhost", "127.0.0.1"));
+  void reopenedAuthorityIssuesVerifiableCertificates() throws Exception {
+    String caFile = openAuthority().certificate().toString();
+    Path serverCertificate = openAuthority().issue("server", List.of("localhost", "127.0.0.1"));
 
     assertThat(
             openssl(
-                "verify", "-CAfile", authority, "-verify_hostname", "localhost", server.toString()))
+                "verify",
+                "-CAfile",
+                caFile,
+                "-verify_hostname",
+                "localhost",
+                serverCertificate.toString()))
         .startsWith("0 ");
     assertThat(
-            openssl("verify", "-CAfile", authority, "-verify_ip", "127.0.0.1", server.toString()))
+            openssl(
+                "verify",
+                "-CAfile",
+                caFile,
+                "-verify_ip",
+                "127.0.0.1",
+                serverCertificate.toString()))
         .startsWith("0 ");
     assertThat(
-            openssl("verify", "-CAfile", authority, "-verify_hostname", "other", server.toString()))
+            openssl(
+                "verify",
+                "-CAfile",
+                caFile,
+                "-verify_hostname",
+                "other",
+                serverCertificate.toString()))
         .doesNotStartWith("0 ");
     assertThat(openssl("pkey", "-noout", "-in", directory.resolve("server-key.pem").toString()))
         .startsWith("0 ");
   }
 
   @Test
-  void anExpiredCertificateDoesNotReplaceOneThatStillCounts() throws Exception {
-    CertifiedKey lasting =
-        CertifiedKey.read(open().issue("s", List.of()), directory.resolve("s-key.pem"));
-    Path file = directory.resolve("short.pem");
+  void expiredCertificateDoesNotReplaceValidOne() throws Exception {
+    CertifiedKey longLived =
+        CertifiedKey.read(openAuthority().issue("s", List.of()), directory.resolve("s-key.pem"));
+    Path certificate = directory.resolve("short.pem");
     Path key = directory.resolve("short-key.pem");
     assertThat(
             openssl(
                 "req -x509 -newkey rsa:2048 -nodes -subj /CN=short -days 1".split(" "),
                 "-out",
-                file.toString(),
+                certificate.toString(),
                 "-keyout",
                 key.toString()))
         .startsWith("0 ");
-    CertifiedKey brief = CertifiedKey.read(file, key);
+    CertifiedKey shortLived = CertifiedKey.read(certificate, key);
     Instant later = Instant.now().plus(Duration.ofDays(2));
 
-    assertThatThrownBy(() -> brief.requireNoWorseThan(lasting, later))
+    assertThatThrownBy(() -> shortLived.checkCanReplace(longLived, later))
         .hasMessageContaining("has expired");
-    brief.requireNoWorseThan(lasting, Instant.now());
-    lasting.requireNoWorseThan(brief, later);
-    brief.requireNoWorseThan(null, later);
+    shortLived.checkCanReplace(longLived, Instant.now());
+    longLived.checkCanReplace(shortLived, later);
+    shortLived.checkCanReplace(null, later);
   }
 
   @ParameterizedTest
@@ -90,54 +108,58 @@ class CertificateAuthorityTest {
         "ecparam -genkey -name secp521r1",
         "genrsa -traditional"
       })
-  void keysAreReadAsOpensslWritesThem(String command) throws Exception {
+  void readsKeysGeneratedByOpenssl(String command) throws Exception {
     Path key = directory.resolve("key.pem");
-    Path file = directory.resolve("cert.pem");
+    Path certificate = directory.resolve("cert.pem");
     assertThat(openssl(command.split(" "), "-out", key.toString())).startsWith("0 ");
     String[] request = "req -x509 -subj /CN=s -key".split(" ");
-    assertThat(openssl(request, key.toString(), "-out", file.toString())).startsWith("0 ");
+    assertThat(openssl(request, key.toString(), "-out", certificate.toString())).startsWith("0 ");
 
-    CertifiedKey read = CertifiedKey.read(file, key); // checks a signature of the key
+    // Also verifies a signature made with the key.
+    CertifiedKey certifiedKey = CertifiedKey.read(certificate, key);
 
-    assertThat(read.key().getAlgorithm()).isEqualTo(command.startsWith("ec") ? "EC" : "RSA");
+    assertThat(certifiedKey.key().getAlgorithm())
+        .isEqualTo(command.startsWith("ec") ? "EC" : "RSA");
   }
 
   @Test
-  void aKeyThatIsCutOffIsRefusedByItsName() throws Exception {
+  void rejectsTruncatedKeyAndNamesFile() throws Exception {
     Path key = directory.resolve("key.pem");
     openssl("ecparam -genkey -name prime256v1 -outform DER -noout -out".split(" "), key.toString());
-    byte[] whole = Files.readAllBytes(key);
+    byte[] keyBytes = Files.readAllBytes(key);
 
-    for (int length = 0; length < whole.length; length++) {
-      String cut = Base64.getEncoder().encodeToString(Arrays.copyOf(whole, length));
+    for (int length = 0; length < keyBytes.length; length++) {
+      String truncated = Base64.getEncoder().encodeToString(Arrays.copyOf(keyBytes, length));
       Files.writeString(
-          key, "-----BEGIN EC PRIVATE KEY-----\n" + cut + "\n-----END EC PRIVATE KEY-----\n");
+          key, "-----BEGIN EC PRIVATE KEY-----\n" + truncated + "\n-----END EC PRIVATE KEY-----\n");
 
-      assertThatThrownBy(() -> Pem.privateKey(key))
+      assertThatThrownBy(() -> Pem.readPrivateKey(key))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("key.pem");
     }
   }
 
   @Test
-  void keysWithAPasswordAreRefusedWithTheWayOut() throws Exception {
-    Path old = directory.resolve("old.pem");
+  void rejectsEncryptedKeyAndSuggestsConversionCommand() throws Exception {
+    Path encryptedKey = directory.resolve("old.pem");
     assertThat(
             openssl(
-                "genrsa -traditional -aes128 -passout pass:word -out".split(" "), old.toString()))
+                "genrsa -traditional -aes128 -passout pass:word -out".split(" "),
+                encryptedKey.toString()))
         .startsWith("0 ");
 
-    assertThatThrownBy(() -> Pem.privateKey(old)).hasMessageContaining("openssl pkcs8 -topk8");
+    assertThatThrownBy(() -> Pem.readPrivateKey(encryptedKey))
+        .hasMessageContaining("openssl pkcs8 -topk8");
 
     Path converted = directory.resolve("new.pem");
     openssl(
         "pkcs8 -topk8 -nocrypt -passin pass:word -in".split(" "),
-        old.toString(),
+        encryptedKey.toString(),
         "-out",
         converted.toString());
-    assertThat(Pem.privateKey(converted).getAlgorithm()).isEqualTo("RSA");
-    assertThatThrownBy(() -> Pem.certificates(converted)).hasMessageContaining("certificate");
-    assertThatThrownBy(() -> Pem.privateKey(Files.writeString(directory.resolve("e"), "")))
+    assertThat(Pem.readPrivateKey(converted).getAlgorithm()).isEqualTo("RSA");
+    assertThatThrownBy(() -> Pem.readCertificates(converted)).hasMessageContaining("certificate");
+    assertThatThrownBy(() -> Pem.readPrivateKey(Files.writeString(directory.resolve("e"), "")))
         .hasMessageContaining("no private key");
   }
 }

@@ -11,15 +11,19 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One authority with the certificates {@code server.pem} for this machine and {@code shop.pem} for
- * a client. They are made once for all tests, as each takes a run of {@code keytool}.
+ * A test certificate authority with two certificates: {@code server.pem} for localhost and {@code
+ * shop.pem} for a client. They are generated once per JVM, because each requires running {@code
+ * keytool}.
  */
 public final class TestCertificates {
-  private static final Map<String, String> FILES = make();
+  private static final Map<String, String> FILES = generateFiles();
 
   private TestCertificates() {}
 
-  /** Puts the files into a directory, where the test may change them or issue more. */
+  /**
+   * Copies the files into a directory and opens the authority there. The caller may modify the
+   * files or issue more certificates.
+   */
   public static CertificateAuthority copyTo(Path directory) throws IOException {
     Files.createDirectories(directory);
     for (var file : FILES.entrySet()) {
@@ -28,7 +32,7 @@ public final class TestCertificates {
     return CertificateAuthority.open(new SystemDisk(), directory);
   }
 
-  private static Map<String, String> make() {
+  private static Map<String, String> generateFiles() {
     try {
       Disk disk = new SystemDisk();
       Path directory = Files.createTempDirectory("ottla-test-certificates");

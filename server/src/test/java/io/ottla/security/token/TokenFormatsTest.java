@@ -16,10 +16,10 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The bytes of the file of tokens. */
+/** Golden-file test of the token file format. */
 class TokenFormatsTest {
   @Test
-  void theFileKeepsItsBytes(@TempDir Path directory) throws Exception {
+  void tokenFileFormatIsStable(@TempDir Path directory) throws Exception {
     Token token =
         new Token(
             "k3F9x2ab",
@@ -38,7 +38,7 @@ class TokenFormatsTest {
             Optional.of(Instant.parse("2027-01-01T00:00:00Z")));
     TokenFile file = new TokenFile(new SystemDisk(), directory.resolve("tokens.json"));
 
-    file.change(_ -> List.of(token));
+    file.update(_ -> List.of(token));
 
     Golden golden = Golden.named("tokens");
     golden.add("tokens.json", Files.readAllBytes(file.path()));

@@ -8,7 +8,7 @@ import io.ottla.security.authentication.Principal;
 import io.ottla.security.authorization.Grant;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.authorization.Permissions.Role;
-import io.ottla.security.token.Tokens.Created;
+import io.ottla.security.token.Tokens.CreatedToken;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class TokensTest {
-  private static final Duration WITHIN = Duration.ofSeconds(1);
+  private static final Duration RELOAD_TIMEOUT = Duration.ofSeconds(1);
 
   @TempDir Path directory;
 
@@ -36,19 +36,19 @@ class TokensTest {
   private Tokens tokens;
 
   @BeforeEach
-  void inAnEmptyDirectory() {
+  void setUp() {
     file = new TokenFile(new SystemDisk(), directory.resolve("tokens.json"));
     tokens = new Tokens(file, clock);
   }
 
-  private Created create(String name) throws Exception {
+  private CreatedToken create(String name) throws Exception {
     return tokens.create(name, Permissions.of(Role.OPERATOR), Optional.empty());
   }
 
   @Test
-  void theFileHasEverythingButTheSecretAndIsItsOwnersOnly() throws Exception {
-    Permissions rights = Permissions.of(List.of(Grant.parse("produce:orders-*")));
-    Created created = tokens.create("web", rights, Optional.of(Duration.ofDays(30)));
+  void fileOmitsSecretAndIsReadableOnlyByOwner() throws Exception {
+    Permissions permissions = Permissions.of(List.of(Grant.parse("produce:orders-*")));
+    CreatedToken created = tokens.create("web", permissions, Optional.of(Duration.ofDays(30)));
 
     assertThat(new Tokens(file, clock).list()).containsExactly(created.token());
     String text = Files.readString(file.path());
@@ -61,36 +61,38 @@ class TokensTest {
   }
 
   @Test
-  void aServerAcceptsWhatIsInTheFileWithinASecond() throws Exception {
-    Created first = create("first");
-    try (TokenRegistry watch = TokenRegistry.start(file, clock)) {
-      Principal known = watch.authenticate(first.secret().reveal()).orElseThrow();
-      assertThat(known.name()).isEqualTo("first");
+  void registryPicksUpFileChangesWithinOneSecond() throws Exception {
+    CreatedToken first = create("first");
+    try (TokenRegistry registry = TokenRegistry.start(file, clock)) {
+      Principal principal = registry.authenticate(first.secret().reveal()).orElseThrow();
+      assertThat(principal.name()).isEqualTo("first");
 
-      Created second = create("second");
-      assertThat(watch.authenticate(second.secret().reveal())).isPresent();
+      CreatedToken second = create("second");
+      assertThat(registry.authenticate(second.secret().reveal())).isPresent();
       tokens.revoke("first");
 
-      Awaitility.await().atMost(WITHIN).until(() -> !watch.isValid(known));
-      assertThat(watch.authenticate(first.secret().reveal())).isEmpty();
-      assertThat(watch.authenticate(second.secret().reveal())).isPresent();
+      Awaitility.await().atMost(RELOAD_TIMEOUT).until(() -> !registry.isValid(principal));
+      assertThat(registry.authenticate(first.secret().reveal())).isEmpty();
+      assertThat(registry.authenticate(second.secret().reveal())).isPresent();
     }
   }
 
   @Test
-  void aWrongSecretWithARightIdIsRefused() throws Exception {
-    String right = create("web").secret().reveal();
-    String wrong = right.substring(0, right.length() - 1) + (right.endsWith("x") ? "y" : "x");
-    try (TokenRegistry watch = TokenRegistry.start(file, clock)) {
-      assertThat(watch.authenticate(wrong)).isEmpty();
-      assertThat(watch.authenticate("")).isEmpty();
-      assertThat(watch.authenticate(right + "\n")).isEmpty();
-      assertThat(watch.authenticate(right)).isPresent();
+  void rejectsWrongSecretForValidId() throws Exception {
+    String validSecret = create("web").secret().reveal();
+    String invalidSecret =
+        validSecret.substring(0, validSecret.length() - 1)
+            + (validSecret.endsWith("x") ? "y" : "x");
+    try (TokenRegistry registry = TokenRegistry.start(file, clock)) {
+      assertThat(registry.authenticate(invalidSecret)).isEmpty();
+      assertThat(registry.authenticate("")).isEmpty();
+      assertThat(registry.authenticate(validSecret + "\n")).isEmpty();
+      assertThat(registry.authenticate(validSecret)).isPresent();
     }
   }
 
   @Test
-  void aHashThatIsNoneMakesTheFileWrong() throws Exception {
+  void rejectsFileWithMalformedHash() throws Exception {
     String hash = create("web").token().hash();
     Files.writeString(file.path(), Files.readString(file.path()).replace(hash, "typed by hand"));
 
@@ -100,40 +102,40 @@ class TokensTest {
   }
 
   @Test
-  void anExpiredTokenIsOutAndItsNameFree() throws Exception {
-    Created created = tokens.create("web", Permissions.ALL, Optional.of(Duration.ofHours(1)));
-    try (TokenRegistry watch = TokenRegistry.start(file, clock)) {
-      Principal known = watch.authenticate(created.secret().reveal()).orElseThrow();
+  void expiredTokenIsRejectedAndItsNameCanBeReused() throws Exception {
+    CreatedToken created = tokens.create("web", Permissions.ALL, Optional.of(Duration.ofHours(1)));
+    try (TokenRegistry registry = TokenRegistry.start(file, clock)) {
+      Principal principal = registry.authenticate(created.secret().reveal()).orElseThrow();
 
       now = now.plus(Duration.ofHours(1));
 
-      assertThat(watch.isValid(known)).isFalse();
-      assertThat(watch.authenticate(created.secret().reveal())).isEmpty();
+      assertThat(registry.isValid(principal)).isFalse();
+      assertThat(registry.authenticate(created.secret().reveal())).isEmpty();
     }
     assertThat(create("web").token().id()).isNotEqualTo(created.token().id());
     assertThat(tokens.list()).hasSize(1);
   }
 
   @Test
-  void aLostOrDamagedFileLetsNobodyInAndLocksNobodyOut() throws Exception {
-    Created created = create("web");
-    byte[] whole = Files.readAllBytes(file.path());
-    try (TokenRegistry watch = TokenRegistry.start(file, clock)) {
+  void registryFollowsRecreatedFileAndIgnoresCorruptFile() throws Exception {
+    CreatedToken created = create("web");
+    byte[] originalBytes = Files.readAllBytes(file.path());
+    try (TokenRegistry registry = TokenRegistry.start(file, clock)) {
       Files.delete(file.path());
-      create("after-the-loss"); // makes a new file, without the first token
+      create("after-the-loss"); // Creates a new file without the first token.
       Awaitility.await()
-          .atMost(WITHIN)
-          .until(() -> watch.authenticate(created.secret().reveal()).isEmpty());
+          .atMost(RELOAD_TIMEOUT)
+          .until(() -> registry.authenticate(created.secret().reveal()).isEmpty());
 
-      Files.write(file.path(), whole);
+      Files.write(file.path(), originalBytes);
       Awaitility.await()
-          .atMost(WITHIN)
-          .until(() -> watch.authenticate(created.secret().reveal()).isPresent());
+          .atMost(RELOAD_TIMEOUT)
+          .until(() -> registry.authenticate(created.secret().reveal()).isPresent());
 
       Files.writeString(file.path(), "{\"version\":1,");
       Awaitility.await()
           .during(Duration.ofMillis(600))
-          .until(() -> watch.authenticate(created.secret().reveal()).isPresent());
+          .until(() -> registry.authenticate(created.secret().reveal()).isPresent());
       assertThatThrownBy(() -> create("another"))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("is not a file of tokens: line 1");
@@ -142,7 +144,7 @@ class TokensTest {
   }
 
   @Test
-  void badFilesSayWhatIsWrong() throws Exception {
+  void invalidFileProducesDescriptiveError() throws Exception {
     assertThatThrownBy(() -> TokenRegistry.start(file, clock)).isInstanceOf(IOException.class);
 
     Files.writeString(file.path(), "{\"version\":9,\"tokens\":[]}");
@@ -156,23 +158,24 @@ class TokensTest {
   }
 
   @Test
-  void namesAreUniqueAndWellFormed() throws Exception {
+  void namesMustBeUniqueAndWellFormed() throws Exception {
     create("web");
 
-    assertThatThrownBy(() -> create("web")).isInstanceOf(TokenRefusedException.class);
+    assertThatThrownBy(() -> create("web")).isInstanceOf(TokenChangeRejectedException.class);
     assertThatThrownBy(() -> create("a b")).isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> tokens.revoke("other")).isInstanceOf(TokenRefusedException.class);
+    assertThatThrownBy(() -> tokens.revoke("other"))
+        .isInstanceOf(TokenChangeRejectedException.class);
     assertThat(tokens.list()).hasSize(1);
   }
 
   @Test
-  void changesAtTheSameTimeLoseNothing() throws Exception {
+  void concurrentUpdatesAreNotLost() throws Exception {
     int count = 40;
-    try (ExecutorService together = Executors.newVirtualThreadPerTaskExecutor()) {
+    try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
       for (int i = 0; i < count; i++) {
         String name = "token-" + i;
         var _ =
-            together.submit(
+            executor.submit(
                 () -> new Tokens(file, clock).create(name, Permissions.ALL, Optional.empty()));
       }
     }

@@ -4,8 +4,8 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.authorization.Permissions.Role;
+import io.ottla.security.token.TokenChangeRejectedException;
 import io.ottla.security.token.TokenFile;
-import io.ottla.security.token.TokenRefusedException;
 import io.ottla.security.token.Tokens;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,11 +28,11 @@ public record ServerTokens(Path file, String user, String limited) {
   public static ServerTokens create(Path file) throws IOException {
     Tokens tokens = new Tokens(new TokenFile(new SystemDisk(), file), InstantSource.system());
     try {
-      Tokens.Created user = tokens.create("user", Permissions.ALL, Optional.empty());
-      Tokens.Created limited =
+      Tokens.CreatedToken user = tokens.create("user", Permissions.ALL, Optional.empty());
+      Tokens.CreatedToken limited =
           tokens.create("limited", Permissions.of(Role.OPERATOR), LITTLE, Optional.empty());
       return new ServerTokens(file, user.secret().reveal(), limited.secret().reveal());
-    } catch (TokenRefusedException e) {
+    } catch (TokenChangeRejectedException e) {
       throw new IOException(e);
     }
   }

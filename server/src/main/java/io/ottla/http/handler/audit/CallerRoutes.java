@@ -52,7 +52,8 @@ public final class CallerRoutes {
     request.fields(Set.of());
     Principal caller = request.principal();
     return Reply.json(
-        200, new CallerJson(caller.name(), caller.authentication().text(), texts(caller.rights())));
+        200,
+        new CallerJson(caller.name(), caller.authentication().text(), texts(caller.permissions())));
   }
 
   private static List<String> texts(Permissions rights) {

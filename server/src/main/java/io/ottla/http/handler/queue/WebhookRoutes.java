@@ -60,7 +60,7 @@ public final class WebhookRoutes {
       List<TargetAnswer> answers) {}
 
   private WebhookJson json(Request request, ServedQueue queue) throws ProblemException {
-    Optional<Webhook> shown = queue.queue().webhook().filter(_ -> request.rights().allow(OPERATE));
+    Optional<Webhook> shown = queue.queue().webhook().filter(_ -> request.rights().allows(OPERATE));
     return new WebhookJson(
         QueueJson.of(queue),
         shown.map(Webhook::url),

@@ -50,7 +50,7 @@ public final class ReplyWriter {
         sentBytes += lengthBytes;
       }
       client.answered(reply.status(), sentBytes);
-      client.meter().sent(sentBytes);
+      client.meter().recordSent(sentBytes);
     } catch (UncheckedIOException | SocketWriterException e) {
       throw new CloseConnectionException("The client is gone.", e);
     } finally {

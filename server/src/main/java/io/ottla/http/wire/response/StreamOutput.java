@@ -102,7 +102,7 @@ public final class StreamOutput implements StreamReader {
           send(BufferData.create(bytes, at, pieceBytes));
         }
       }
-      pause(client.meter().sent(lengthBytes));
+      pause(client.meter().recordSent(lengthBytes));
     } finally {
       slowClients.written(client);
       memory.releaseAll();

@@ -59,7 +59,7 @@ public final class AutoTopicCreation {
   /** Returns whether this caller's use would create a topic. */
   boolean wouldCreate(Call<?> call, String topic) {
     return createsTopics
-        && new AuthorizationContext(call.client().principal().rights(), Action.OPERATE)
+        && new AuthorizationContext(call.client().principal().permissions(), Action.OPERATE)
             .coversTopic(call.seat().cluster().name(), topic);
   }
 

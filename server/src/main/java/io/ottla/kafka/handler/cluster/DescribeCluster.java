@@ -46,7 +46,8 @@ final class DescribeCluster implements Handler<DescribeClusterRequestData> {
                 .setControllerId(brokers.controller())
                 .setClusterAuthorizedOperations(
                     call.body().includeClusterAuthorizedOperations()
-                        ? Operations.onCluster(call.client().principal().rights(), cluster.name())
+                        ? Operations.onCluster(
+                            call.client().principal().permissions(), cluster.name())
                         : Operations.NOT_ASKED)));
   }
 }

@@ -68,7 +68,7 @@ final class FindCoordinator implements Handler<FindCoordinatorRequestData> {
       Call<FindCoordinatorRequestData> call, Brokers brokers, String group) {
     ServingCluster cluster = call.seat().cluster();
     AuthorizationContext permit =
-        new AuthorizationContext(call.client().principal().rights(), Action.DESCRIBE);
+        new AuthorizationContext(call.client().principal().permissions(), Action.DESCRIBE);
     if (!permit.coversGroup(cluster.name(), group)) {
       return none(
           group, Errors.GROUP_AUTHORIZATION_FAILED, "your rights do not include this group");

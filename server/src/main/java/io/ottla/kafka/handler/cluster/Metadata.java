@@ -93,7 +93,7 @@ final class Metadata implements Handler<MetadataRequestData> {
   /** Answers without creating anything. */
   static MetadataResponseData answer(Call<MetadataRequestData> call) {
     ServingCluster cluster = call.seat().cluster();
-    Permissions rights = call.client().principal().rights();
+    Permissions rights = call.client().principal().permissions();
     Brokers brokers = Brokers.of(cluster);
     var answer =
         new MetadataResponseData()

@@ -29,10 +29,10 @@ final class Operations {
   static int onCluster(Permissions rights, String cluster) {
     Optional<String> name = Optional.of(cluster);
     Optional<String> any = Optional.empty();
-    return bits(rights.allow(Action.DESCRIBE, name, any, any), DESCRIBE | DESCRIBE_CONFIGS)
-        | bits(rights.allow(Action.PRODUCE, name, any, any), IDEMPOTENT_WRITE)
-        | bits(rights.allow(Action.OPERATE, name, any, any), CREATE | ALTER | ALTER_CONFIGS)
-        | bits(rights.allow(Action.ADMINISTER, name, any, any), CLUSTER_ACTION);
+    return bits(rights.allows(Action.DESCRIBE, name, any, any), DESCRIBE | DESCRIBE_CONFIGS)
+        | bits(rights.allows(Action.PRODUCE, name, any, any), IDEMPOTENT_WRITE)
+        | bits(rights.allows(Action.OPERATE, name, any, any), CREATE | ALTER | ALTER_CONFIGS)
+        | bits(rights.allows(Action.ADMINISTER, name, any, any), CLUSTER_ACTION);
   }
 
   /** Returns what a caller may do with a topic. */
@@ -40,11 +40,11 @@ final class Operations {
     Optional<String> name = Optional.of(cluster);
     Optional<String> one = Optional.of(topic);
     Optional<String> any = Optional.empty();
-    return bits(rights.allow(Action.DESCRIBE, name, one, any), DESCRIBE | DESCRIBE_CONFIGS)
-        | bits(rights.allow(Action.CONSUME, name, one, any), READ)
-        | bits(rights.allow(Action.PRODUCE, name, one, any), WRITE)
+    return bits(rights.allows(Action.DESCRIBE, name, one, any), DESCRIBE | DESCRIBE_CONFIGS)
+        | bits(rights.allows(Action.CONSUME, name, one, any), READ)
+        | bits(rights.allows(Action.PRODUCE, name, one, any), WRITE)
         | bits(
-            rights.allow(Action.OPERATE, name, one, any), CREATE | DELETE | ALTER | ALTER_CONFIGS);
+            rights.allows(Action.OPERATE, name, one, any), CREATE | DELETE | ALTER | ALTER_CONFIGS);
   }
 
   private static int bits(boolean areAllowed, int operations) {

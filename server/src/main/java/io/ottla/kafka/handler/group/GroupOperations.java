@@ -25,7 +25,8 @@ public final class GroupOperations {
 
   private static int bit(
       ListenerBroker seat, Client client, String group, Action action, int operation) {
-    AuthorizationContext permit = new AuthorizationContext(client.principal().rights(), action);
+    AuthorizationContext permit =
+        new AuthorizationContext(client.principal().permissions(), action);
     return permit.coversGroup(seat.cluster().name(), group) ? operation : 0;
   }
 }

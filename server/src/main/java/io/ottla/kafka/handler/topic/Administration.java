@@ -54,7 +54,7 @@ public final class Administration {
   /** Returns the name of a topic if the caller may create, change and delete it. */
   static ServiceResult<String> permitted(Call<?> call, String topic) {
     AuthorizationContext permit =
-        new AuthorizationContext(call.client().principal().rights(), Action.OPERATE);
+        new AuthorizationContext(call.client().principal().permissions(), Action.OPERATE);
     return permit
         .refusalOfTopic(call.seat().cluster().name(), topic, Optional.empty())
         .<ServiceResult<String>>map(ServiceResult::rejected)

@@ -73,7 +73,7 @@ class PostEventsTest {
         bytes,
         bytes.length,
         RequestMemory.unbounded(),
-        Principal.ANYBODY,
+        Principal.ANONYMOUS,
         WaitingClient.PATIENT,
         StreamLimit.NONE,
         Optional::empty);
@@ -153,7 +153,7 @@ class PostEventsTest {
         body,
         body.length,
         held,
-        Principal.ANYBODY,
+        Principal.ANONYMOUS,
         WaitingClient.PATIENT,
         StreamLimit.NONE,
         Optional::empty);
