@@ -106,7 +106,7 @@ public final class RestoreCommand extends AdminCommand {
   private void refuseExisting(OttlaAdmin admin) throws IOException {
     BackupHeader heading;
     try (InputStream backup = BackupVerify.open(console(), file)) {
-      heading = BackupReader.heading(backup);
+      heading = BackupReader.readHeader(backup);
     } catch (DamagedBackupException e) {
       throw CommandFailure.failed(file + ": " + e.getMessage());
     }

@@ -1,10 +1,10 @@
 package io.ottla.cli.backup;
 
 import io.ottla.cli.terminal.CommandFailure;
-import io.ottla.storage.archive.BackupContent;
 import io.ottla.storage.archive.BackupHeader;
 import io.ottla.storage.archive.BackupManifest;
 import io.ottla.storage.archive.BackupReader;
+import io.ottla.storage.archive.BackupVisitor;
 import io.ottla.storage.archive.DamagedBackupException;
 import io.ottla.storage.archive.GroupCommits;
 import java.io.IOException;
@@ -14,7 +14,7 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** The content of a backup in a few words, for people. Filled while the backup is checked. */
-final class Summary implements BackupContent {
+final class Summary implements BackupVisitor {
   private @Nullable BackupHeader heading;
   private long bytes;
   private long groups;
@@ -39,17 +39,17 @@ final class Summary implements BackupContent {
   }
 
   @Override
-  public void heading(BackupHeader read) {
+  public void onHeader(BackupHeader read) {
     heading = read;
   }
 
   @Override
-  public void batches(int topic, int partition, ByteBuffer batches) {
+  public void onBatches(int topic, int partition, ByteBuffer batches) {
     bytes += batches.remaining();
   }
 
   @Override
-  public void group(GroupCommits group) {
+  public void onGroup(GroupCommits group) {
     groups++;
   }
 

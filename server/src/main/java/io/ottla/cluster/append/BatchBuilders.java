@@ -76,7 +76,7 @@ final class BatchBuilders {
     long bytes = 0;
     for (int i = 0; i < events.size(); i++) {
       Event event = events.get(i);
-      bytes += RecordBatchBuilder.recordSizeBytes(event.key(), event.value(), event.headers());
+      bytes += RecordBatchBuilder.maxRecordSizeBytes(event.key(), event.value(), event.headers());
     }
     return bytes;
   }

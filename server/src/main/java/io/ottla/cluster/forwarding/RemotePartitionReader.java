@@ -208,7 +208,7 @@ final class RemotePartitionReader implements PartitionReader {
     }
     int lengthBytes = 0;
     long nextOffset = offset;
-    for (RecordBatch batch : RecordBatches.in(bytes)) {
+    for (RecordBatch batch : RecordBatches.iterate(bytes)) {
       if (batch.baseOffset() < stableOffset) {
         lengthBytes += batch.sizeBytes();
         nextOffset = batch.nextOffset();
@@ -219,7 +219,7 @@ final class RemotePartitionReader implements PartitionReader {
       throw new IOException("the leader does not tell the end of the partition");
     }
     return new PartitionRead.Batches(
-        target.take(lengthBytes).put(bytes.slice(bytes.position(), lengthBytes)).flip(),
+        target.allocate(lengthBytes).put(bytes.slice(bytes.position(), lengthBytes)).flip(),
         known.startOffset(),
         Math.max(nextOffset, stableOffset));
   }
@@ -254,9 +254,10 @@ final class RemotePartitionReader implements PartitionReader {
   }
 
   @Override
-  public Optional<LeaderEpochCache.End> endOfEpoch(UUID topicId, int partition, int leaderEpoch) {
+  public Optional<LeaderEpochCache.EpochEndOffset> endOfEpoch(
+      UUID topicId, int partition, int leaderEpoch) {
     return summary(topicId, partition)
-        .map(known -> known.epochs().endOf(leaderEpoch, known.endOffset()));
+        .map(known -> known.epochs().endOffsetFor(leaderEpoch, known.endOffset()));
   }
 
   @Override

@@ -203,7 +203,7 @@ final class CompactionPass {
       if (!(read instanceof PartitionRead.Batches batches) || !batches.bytes().hasRemaining()) {
         throw new IOException("not there any more: offset=%d: %s".formatted(at, read));
       }
-      for (RecordBatch batch : RecordBatches.in(batches.bytes())) {
+      for (RecordBatch batch : RecordBatches.iterate(batches.bytes())) {
         for (StoredRecord record : batch.records()) {
           boolean isWanted = record.offset() >= at && record.offset() < nextOffset;
           if (isWanted && !goOn.test(record)) {

@@ -1,7 +1,7 @@
 package io.ottla.cluster.maintenance;
 
 import io.ottla.storage.log.Compaction;
-import io.ottla.storage.log.KeptOffsets;
+import io.ottla.storage.log.RetainedOffsets;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.segment.SegmentSummary;
 
@@ -22,7 +22,7 @@ final class CompactionRun {
   private final long maxBytes;
   private final CompactionPass.PassLimits limits;
   private final long age;
-  private final KeptOffsets.Builder kept;
+  private final RetainedOffsets.Builder kept;
   private long nextOffset;
   private long sizeBytes;
   private int segments;
@@ -48,7 +48,7 @@ final class CompactionRun {
     this.maxBytes = maxBytes;
     this.limits = limits;
     this.age = ageOf(first);
-    this.kept = new KeptOffsets.Builder(firstBaseOffset);
+    this.kept = new RetainedOffsets.Builder(firstBaseOffset);
     this.nextOffset = firstBaseOffset;
   }
 
@@ -77,7 +77,7 @@ final class CompactionRun {
     if (goes && kept.remove(offset)) {
       segmentLoses = true;
     } else {
-      kept.keep(offset);
+      kept.retain(offset);
       full |= goes;
     }
   }

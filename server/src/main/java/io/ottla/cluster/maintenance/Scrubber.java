@@ -5,8 +5,8 @@ import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.state.partition.DataGroupStateMachine;
 import io.ottla.state.partition.PartitionReplica;
 import io.ottla.storage.log.LogRepair;
-import io.ottla.storage.log.LogRepair.ScrubPoint;
-import io.ottla.storage.log.LogRepair.Scrubbed;
+import io.ottla.storage.log.LogRepair.ScrubCursor;
+import io.ottla.storage.log.LogRepair.ScrubResult;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -49,7 +49,7 @@ public final class Scrubber implements AutoCloseable {
   private final IdleTracker reading = new IdleTracker(PAUSE.multipliedBy(4));
 
   private final Deque<PartitionReplica> toDo = new ArrayDeque<>();
-  private Optional<ScrubPoint> next = Optional.empty();
+  private Optional<ScrubCursor> next = Optional.empty();
   private long roundAtNanos = System.nanoTime() - ROUND_NANOS;
   private long retriedAtNanos = System.nanoTime() - RETRY_NANOS;
   private int passedOver;
@@ -129,13 +129,13 @@ public final class Scrubber implements AutoCloseable {
   /** Continues with a replica. Returns the number of bytes that were read. */
   private long scrub(PartitionReplica replica, long maxBytes) {
     try {
-      Scrubbed scrubbed = replica.repair().scrub(next, maxBytes);
+      ScrubResult scrubbed = replica.repair().scrub(next, maxBytes);
       next = scrubbed.next();
-      count(scrubbed.bytes(), scrubbed.damaged(), scrubbed.repaired());
+      count(scrubbed.bytesRead(), scrubbed.corruptCount(), scrubbed.repairedCount());
       if (next.isEmpty()) {
         leave();
       }
-      return scrubbed.bytes();
+      return scrubbed.bytesRead();
     } catch (IOException e) {
       // The broker stops, or the partition is dropped or trimmed. The next round tries again.
       LOG.debug("not scrubbed: topic={} partition={}", replica.topicName(), replica.partition(), e);
@@ -169,8 +169,8 @@ public final class Scrubber implements AutoCloseable {
 
   private void retry(LogRepair repair) {
     try {
-      if (!repair.knownDamage().isEmpty() && !task.isClosed()) {
-        count(0, 0, repair.repairKnown());
+      if (!repair.knownCorruptRanges().isEmpty() && !task.isClosed()) {
+        count(0, 0, repair.retryRepairs());
       }
     } catch (IOException e) {
       LOG.debug("not repaired", e);

@@ -12,7 +12,7 @@ import io.ottla.state.partition.DataGroupStateMachine;
 import io.ottla.state.partition.PartitionDirectories;
 import io.ottla.state.partition.PartitionReplica;
 import io.ottla.storage.catalog.Catalog;
-import io.ottla.storage.segment.OpenFiles;
+import io.ottla.storage.segment.OpenFileCache;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -68,7 +68,8 @@ public final class Broker {
     MetadataStateMachine newMetadata();
 
     /** Creates the state of the broker's replica of a data group. */
-    DataGroupStateMachine newStore(int group, PartitionDirectories directories, OpenFiles files);
+    DataGroupStateMachine newStore(
+        int group, PartitionDirectories directories, OpenFileCache files);
 
     /**
      * Returns the resource that the broker lacks at this moment, on its disk or in the process.
@@ -175,7 +176,7 @@ public final class Broker {
     }
     starting();
     boolean known = prepareHome();
-    OpenFiles files = new OpenFiles(maxOpenFiles);
+    OpenFileCache files = new OpenFileCache(maxOpenFiles);
     Map<Integer, DataGroupStateMachine> stores = new ConcurrentHashMap<>();
     RaftBroker raft;
     PartitionDirectories directories;
@@ -254,7 +255,7 @@ public final class Broker {
   private ReplicatedState newState(
       int group,
       PartitionDirectories directories,
-      OpenFiles files,
+      OpenFileCache files,
       Map<Integer, DataGroupStateMachine> stores) {
     if (group == 0) {
       return context.newMetadata();

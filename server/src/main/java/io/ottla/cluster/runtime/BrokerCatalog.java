@@ -60,7 +60,7 @@ final class BrokerCatalog implements AutoCloseable {
       if (catalog == null) {
         catalog = opener.open(file);
       }
-      catalog.project(snapshot);
+      catalog.update(snapshot);
       if (pauseNanos > 0) {
         LOG.info("catalog is written again: file={}", file);
       }

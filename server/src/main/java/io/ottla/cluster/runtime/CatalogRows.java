@@ -123,7 +123,7 @@ final class CatalogRows {
         config.retentionHours(),
         config.retentionBytes(),
         config.segmentBytes(),
-        config.compression().text(),
+        config.compression().configName(),
         config.cleanupPolicy().text(),
         config.maxRecordBytes(),
         topic.createdAtMs());

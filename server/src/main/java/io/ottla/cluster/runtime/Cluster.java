@@ -34,7 +34,7 @@ import io.ottla.state.partition.PartitionDirectories;
 import io.ottla.state.producer.ProducerMemory;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.storage.catalog.CatalogSnapshot;
-import io.ottla.storage.segment.OpenFiles;
+import io.ottla.storage.segment.OpenFileCache;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -529,7 +529,7 @@ public final class Cluster implements ServingCluster {
 
     @Override
     public DataGroupStateMachine newStore(
-        int group, PartitionDirectories directories, OpenFiles files) {
+        int group, PartitionDirectories directories, OpenFileCache files) {
       return new DataGroupStateMachine(
           group,
           context.disk(),

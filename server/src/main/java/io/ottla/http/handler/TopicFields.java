@@ -78,7 +78,7 @@ final class TopicFields {
   }
 
   static Optional<Compression> compression(Fields fields) throws InvalidJsonException {
-    return oneOf(fields, "compression", Compression.values(), Compression::text);
+    return oneOf(fields, "compression", Compression.values(), Compression::configName);
   }
 
   static Optional<TimestampType> timestampType(Fields fields) throws InvalidJsonException {

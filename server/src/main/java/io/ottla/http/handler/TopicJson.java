@@ -45,7 +45,7 @@ record TopicJson(
         config.retentionMs(),
         config.retentionBytes(),
         config.segmentBytes(),
-        config.compression().text(),
+        config.compression().configName(),
         config.cleanupPolicy().text(),
         config.maxRecordBytes(),
         config.timestampType().text(),

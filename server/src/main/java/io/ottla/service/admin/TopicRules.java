@@ -53,7 +53,7 @@ final class TopicRules {
             ServiceError.of(
                     ErrorCode.COMPRESSION_UNAVAILABLE,
                     "this server cannot load the library for compression "
-                        + compression.text()
+                        + compression.configName()
                         + "; its log says why")
                 .inField("compression"));
   }

@@ -106,7 +106,7 @@ final class BatchCollector {
         int most = (int) Math.min(leftBytes, mostBytes);
         return here.reader().read(id.topicId(), id.partition(), offset, most, lease);
       } catch (ReadTarget.TargetFullException e) {
-        makeRoom(e.wantedBytes());
+        makeRoom(e.requiredBytes());
       }
     }
     return here.reader()
@@ -171,7 +171,7 @@ final class BatchCollector {
       long nextOffset = offset;
       int emptyBytes = 0;
       boolean hasZstd = false;
-      for (RecordBatch batch : RecordBatches.in(read)) {
+      for (RecordBatch batch : RecordBatches.iterate(read)) {
         events += Math.min(batch.recordCount(), batch.nextOffset() - offset);
         emptyBytes += events == 0 ? batch.sizeBytes() : 0;
         nextOffset = batch.nextOffset();

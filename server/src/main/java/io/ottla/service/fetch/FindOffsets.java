@@ -166,7 +166,7 @@ public final class FindOffsets {
     };
   }
 
-  private static FoundOffset at(LeaderEpochCache.End end, int epoch) {
+  private static FoundOffset at(LeaderEpochCache.EpochEndOffset end, int epoch) {
     return new FoundOffset.At(end.endOffset(), -1, epoch);
   }
 }

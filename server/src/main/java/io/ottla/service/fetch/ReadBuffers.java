@@ -75,7 +75,7 @@ public final class ReadBuffers {
     private BufferLease() {}
 
     @Override
-    public ByteBuffer take(int bytes) throws TargetFullException {
+    public ByteBuffer allocate(int bytes) throws TargetFullException {
       if (bytes > current.capacity() - keptBytes) {
         throw new TargetFullException(bytes);
       }

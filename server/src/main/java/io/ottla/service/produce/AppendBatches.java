@@ -67,11 +67,11 @@ public final class AppendBatches {
       Topic topic,
       int partition,
       ByteBuffer bytes,
-      BatchValidationResult.Sound sound,
+      BatchValidationResult.Valid sound,
       boolean isOldest,
       long transaction) {
     /** Creates a batch of which nobody knows whether its producer waits for an earlier one. */
-    public Batch(Topic topic, int partition, ByteBuffer bytes, BatchValidationResult.Sound sound) {
+    public Batch(Topic topic, int partition, ByteBuffer bytes, BatchValidationResult.Valid sound) {
       this(topic, partition, bytes, sound, false, 0);
     }
 
@@ -149,7 +149,7 @@ public final class AppendBatches {
    */
   public BatchValidationResult check(Topic topic, @Nullable ByteBuffer bytes, boolean zstdAllowed) {
     TopicConfig config = topic.config();
-    return BatchValidator.check(
+    return BatchValidator.validate(
         bytes,
         new BatchValidator.Rules(
             config.compacted(),
@@ -238,7 +238,7 @@ public final class AppendBatches {
         CommandResult outcome =
             one.refused() == null ? orDiskFull(one.batch(), one.pending().await()) : one.refused();
         if (outcome instanceof CommandResult.Appended) {
-          BatchValidationResult.Sound sound = one.batch().sound();
+          BatchValidationResult.Valid sound = one.batch().sound();
           counts.traffic().add(one.batch().topic().id(), sound.recordCount(), sound.eventBytes());
         }
         outcomes.add(outcome);

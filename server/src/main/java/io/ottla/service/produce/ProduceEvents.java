@@ -431,7 +431,7 @@ public final class ProduceEvents {
           failure[partition] = new EventResult.Failed(partition, refusal(k));
         } else if (outcomes.get(k) instanceof Appended(long baseOffset, long appendTimeMs)) {
           nextOffset[partition] = baseOffset;
-          isStamped[partition] = appendTimeMs != RecordBatch.OWN_TIMES;
+          isStamped[partition] = appendTimeMs != RecordBatch.NO_LOG_APPEND_TIME;
           timestamp[partition] = isStamped[partition] ? appendTimeMs : timestampMs;
         } else if (outcomes.get(k) instanceof Known(SequenceProgress progress)) {
           nextOffset[partition] = progress.firstOffset();

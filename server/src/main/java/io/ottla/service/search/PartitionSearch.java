@@ -5,7 +5,7 @@ import io.ottla.state.partition.OffsetLookup;
 import io.ottla.state.partition.PartitionReader.Range;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
-import io.ottla.storage.record.RecordScan;
+import io.ottla.storage.record.RecordScanner;
 import io.ottla.storage.record.StoredRecord;
 import io.ottla.storage.segment.SegmentSummary;
 import java.io.IOException;
@@ -236,7 +236,7 @@ final class PartitionSearch {
     if (!filter.mayPass(batch)) {
       return;
     }
-    RecordScan records = batch.scan();
+    RecordScanner records = batch.scanner();
     if (!filter.mayPass(records)) {
       return;
     }
@@ -246,7 +246,7 @@ final class PartitionSearch {
       if (records.offset() >= startOffset
           && records.offset() < nextOffset
           && filter.passes(records)) {
-        StoredRecord event = records.copy();
+        StoredRecord event = records.copyRecord();
         found.addLast(event);
         foundBytes += RecordCollector.sizeBytes(event);
         while (found.size() + held.size() > 1

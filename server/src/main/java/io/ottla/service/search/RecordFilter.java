@@ -3,7 +3,7 @@ package io.ottla.service.search;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.RecordBatch;
-import io.ottla.storage.record.RecordScan;
+import io.ottla.storage.record.RecordScanner;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -43,17 +43,17 @@ final class RecordFilter {
   }
 
   /** Returns whether one of the records may pass, by the bytes of all of them. */
-  boolean mayPass(RecordScan records) {
+  boolean mayPass(RecordScanner records) {
     return isAmong(key, records) && isAmong(text, records) && isAmong(headerStart, records);
   }
 
-  private static boolean isAmong(Optional<BytePattern> wanted, RecordScan records) {
+  private static boolean isAmong(Optional<BytePattern> wanted, RecordScanner records) {
     return wanted.isEmpty()
-        || wanted.get().isIn(records.array(), records.recordsFrom(), records.recordsTo());
+        || wanted.get().isIn(records.array(), records.recordsStart(), records.recordsEnd());
   }
 
   /** Returns whether the present record passes. */
-  boolean passes(RecordScan record) throws CorruptBatchException {
+  boolean passes(RecordScanner record) throws CorruptBatchException {
     byte[] bytes = record.array();
     if (filter.sinceMs().isPresent() && record.timestampMs() < filter.sinceMs().getAsLong()) {
       return false;
@@ -62,11 +62,11 @@ final class RecordFilter {
       return false;
     }
     if (key.isPresent()
-        && !(record.hasKey() && key.get().isAll(bytes, record.keyFrom(), record.keyTo()))) {
+        && !(record.hasKey() && key.get().isAll(bytes, record.keyStart(), record.keyEnd()))) {
       return false;
     }
     if (text.isPresent()
-        && !(record.hasValue() && text.get().isIn(bytes, record.valueFrom(), record.valueTo()))) {
+        && !(record.hasValue() && text.get().isIn(bytes, record.valueStart(), record.valueEnd()))) {
       return false;
     }
     if (filter.header().isPresent() && !hasHeader(record.recordHeaders(), filter.header().get())) {
@@ -74,7 +74,7 @@ final class RecordFilter {
     }
     return filter.value().isEmpty()
         || (record.hasValue()
-            && filter.value().get().holds(bytes, record.valueFrom(), record.valueTo()));
+            && filter.value().get().holds(bytes, record.valueStart(), record.valueEnd()));
   }
 
   /** Returns whether a header has this name, or this name and value. Names may have colons. */

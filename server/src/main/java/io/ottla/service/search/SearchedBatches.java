@@ -86,7 +86,7 @@ record SearchedBatches(
     long from = Math.max(offset, source.range().startOffset());
     return switch (source.reader.read(source.topicId, source.partition, from, READ_BYTES)) {
       case PartitionRead.Batches read when read.bytes().hasRemaining() ->
-          RecordBatches.in(read.bytes());
+          RecordBatches.iterate(read.bytes());
       default -> throw new IOException("the replica does not have offset " + from);
     };
   }

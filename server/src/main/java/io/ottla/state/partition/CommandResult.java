@@ -67,18 +67,19 @@ public sealed interface CommandResult {
    * The share is on disk at a majority of the replicas, and the leader shows it to readers.
    *
    * @param baseOffset the offset of its first record; the others follow without gaps
-   * @param appendTimeMs the time that all its records got, or {@link RecordBatch#OWN_TIMES}
+   * @param appendTimeMs the time that all its records got, or {@link
+   *     RecordBatch#NO_LOG_APPEND_TIME}
    */
   @JsonTypeName("appended")
   record Appended(long baseOffset, long appendTimeMs) implements CommandResult {
     /** Creates the result for records that keep their times. */
     public Appended(long baseOffset) {
-      this(baseOffset, RecordBatch.OWN_TIMES);
+      this(baseOffset, RecordBatch.NO_LOG_APPEND_TIME);
     }
 
     /** Returns the time of a record that was sent with this time. */
     public long timeOf(long ownMs) {
-      return appendTimeMs == RecordBatch.OWN_TIMES ? ownMs : appendTimeMs;
+      return appendTimeMs == RecordBatch.NO_LOG_APPEND_TIME ? ownMs : appendTimeMs;
     }
   }
 

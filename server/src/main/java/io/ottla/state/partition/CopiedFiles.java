@@ -4,9 +4,9 @@ import io.ottla.platform.disk.Disk;
 import io.ottla.replication.api.FileCheck;
 import io.ottla.replication.api.ReplicatedState.PinnedFile;
 import io.ottla.state.partition.PartitionDirectories.Owned;
-import io.ottla.storage.log.BatchCopies;
-import io.ottla.storage.log.CopiedSegment;
-import io.ottla.storage.log.LogRepair.Scrubbed;
+import io.ottla.storage.log.LogRepair.ScrubResult;
+import io.ottla.storage.log.OfflineSegments;
+import io.ottla.storage.log.RepairSource;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -65,22 +65,23 @@ final class CopiedFiles implements FileCheck {
     }
     UUID topicId = part.get().metadata().topicId();
     int partition = part.get().metadata().partition();
-    BatchCopies copies = new ReplicaCopies(store, others, topicId, partition);
-    List<BatchCopies> all = new ArrayList<>();
+    RepairSource copies = new ReplicaCopies(store, others, topicId, partition);
+    List<RepairSource> all = new ArrayList<>();
     for (Owned own : old) {
       if (own.metadata().equals(part.get().metadata())) {
         Path directory = store.directories().path(own.name());
-        all.add(CopiedSegment.copiesIn(disk, directory, part.get().log()));
+        all.add(OfflineSegments.asRepairSource(disk, directory, part.get().log()));
       }
     }
     all.add(copies);
-    Scrubbed verified = CopiedSegment.mend(disk, copy, part.get().log(), BatchCopies.anyOf(all));
-    if (verified.damaged() > verified.repaired()) {
+    ScrubResult verified =
+        OfflineSegments.verifyAndRepair(disk, copy, part.get().log(), RepairSource.anyOf(all));
+    if (verified.corruptCount() > verified.repairedCount()) {
       LOG.warn(
           "copied damage: file={} damaged={} repaired={}",
           file.path(),
-          verified.damaged(),
-          verified.repaired());
+          verified.corruptCount(),
+          verified.repairedCount());
     }
   }
 

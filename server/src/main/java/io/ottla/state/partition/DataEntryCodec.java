@@ -26,7 +26,7 @@ import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.queue.QueueTable.Delay;
 import io.ottla.storage.log.Compaction;
-import io.ottla.storage.log.KeptOffsets;
+import io.ottla.storage.log.RetainedOffsets;
 import io.ottla.storage.record.Compression;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -163,7 +163,8 @@ public final class DataEntryCodec {
       case AlterPartition alter -> CONFIG_BYTES;
       case DropPartition drop -> 0;
       case TrimFront trim -> Long.BYTES;
-      case Compact compact -> 2 * Long.BYTES + 1 + compact.compaction().kept().bytes().remaining();
+      case Compact compact ->
+          2 * Long.BYTES + 1 + compact.compaction().retained().bytes().remaining();
     };
   }
 
@@ -277,7 +278,7 @@ public final class DataEntryCodec {
   private static void writeCompaction(Compaction compaction, ByteBuffer out) {
     out.putLong(compaction.firstBaseOffset()).putLong(compaction.nextOffset());
     out.put((byte) compaction.compression().id());
-    out.put(compaction.kept().bytes());
+    out.put(compaction.retained().bytes());
   }
 
   private static void writeClaim(Optional<DedupToken> claim, ByteBuffer out) {
@@ -476,8 +477,8 @@ public final class DataEntryCodec {
     long firstBaseOffset = in.getLong();
     long nextOffset = in.getLong();
     Compression compression = compression(in.get());
-    KeptOffsets kept =
-        KeptOffsets.of(in)
+    RetainedOffsets kept =
+        RetainedOffsets.decode(in)
             .orElseThrow(() -> new CorruptEntryException("kept offsets make no sense"));
     in.position(in.limit());
     return new Compaction(firstBaseOffset, nextOffset, compression, kept);

@@ -39,7 +39,7 @@ import io.ottla.storage.record.BatchPatch;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.StoredRecord;
-import io.ottla.storage.segment.OpenFiles;
+import io.ottla.storage.segment.OpenFileCache;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -135,7 +135,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       int group,
       Disk disk,
       PartitionDirectories directories,
-      OpenFiles openFiles,
+      OpenFileCache openFiles,
       PartitionListener listener,
       ProducerMemory memory,
       OtherReplicas others) {
@@ -158,7 +158,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       int group,
       Disk disk,
       PartitionDirectories directories,
-      OpenFiles openFiles,
+      OpenFileCache openFiles,
       PartitionListener listener) {
     this(
         group,
@@ -446,7 +446,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     boolean isStamped = replica.config().stamped();
     ByteBuffer bytes =
         isStamped
-            ? BatchPatch.withAppendTime(append.batch(), entry.appendTimeMs())
+            ? BatchPatch.withLogAppendTime(append.batch(), entry.appendTimeMs())
             : append.batch();
     long baseOffset = replica.log().append(bytes, (int) entry.term(), entry.appendTimeMs());
     producers.appended(replica, append.claim(), batch, baseOffset, entry.appendTimeMs());
@@ -458,7 +458,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     }
     listener.appended(append.topicId(), append.partition(), replica.endOffset());
     return new CommandResult.Appended(
-        baseOffset, isStamped ? entry.appendTimeMs() : RecordBatch.OWN_TIMES);
+        baseOffset, isStamped ? entry.appendTimeMs() : RecordBatch.NO_LOG_APPEND_TIME);
   }
 
   private void applyToGroups(RecordBatch batch) throws IOException {
@@ -541,7 +541,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       PartitionReplica replica = partitions.remove(id);
       if (replica != null) {
         handedOver.put(id, replica);
-        replica.log().closeSegment();
+        replica.log().rollIfNotEmpty();
         parts.add(captureOf(replica).checkpoint());
         ids.drop(id);
         listener.dropped(id.topicId(), id.partition());

@@ -1,14 +1,14 @@
 package io.ottla.state.partition;
 
 import io.ottla.storage.log.LogReader;
-import io.ottla.storage.log.LogTimes;
+import io.ottla.storage.log.LogTimestamps;
 import io.ottla.storage.segment.BatchPosition;
 import io.ottla.storage.segment.LeaderEpochCache;
 import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.ReadTarget;
 import io.ottla.storage.segment.SegmentDigest;
 import io.ottla.storage.segment.SegmentSummary;
-import io.ottla.storage.segment.TimedOffset;
+import io.ottla.storage.segment.TimestampAndOffset;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Comparator;
@@ -67,11 +67,12 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
   }
 
   @Override
-  public Optional<LeaderEpochCache.End> endOfEpoch(UUID topicId, int partition, int leaderEpoch) {
+  public Optional<LeaderEpochCache.EpochEndOffset> endOfEpoch(
+      UUID topicId, int partition, int leaderEpoch) {
     PartitionReplica replica = store.find(topicId, partition);
     return replica == null
         ? Optional.empty()
-        : Optional.of(replica.log().epochs().endOf(leaderEpoch, replica.endOffset()));
+        : Optional.of(replica.log().epochs().endOffsetFor(leaderEpoch, replica.endOffset()));
   }
 
   @Override
@@ -85,18 +86,18 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
   @Override
   public OffsetLookup offsetForTimestamp(UUID topicId, int partition, long timestampMs)
       throws IOException {
-    return lookUp(topicId, partition, times -> times.firstSince(timestampMs));
+    return lookUp(topicId, partition, times -> times.findFirstAtOrAfter(timestampMs));
   }
 
   @Override
   public OffsetLookup latestTimestamp(UUID topicId, int partition) throws IOException {
-    return lookUp(topicId, partition, LogTimes::latest);
+    return lookUp(topicId, partition, LogTimestamps::findMaxTimestamp);
   }
 
   /** Finds a record by its time. */
   @FunctionalInterface
   private interface TimeLookup {
-    Optional<TimedOffset> at(LogTimes times) throws IOException;
+    Optional<TimestampAndOffset> at(LogTimestamps times) throws IOException;
   }
 
   private OffsetLookup lookUp(UUID topicId, int partition, TimeLookup look) throws IOException {
@@ -106,7 +107,7 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
     }
     try {
       long endOffset = replica.endOffset();
-      Optional<TimedOffset> found = look.at(replica.log().times());
+      Optional<TimestampAndOffset> found = look.at(replica.log().timestamps());
       if (found.isEmpty()) {
         return new OffsetLookup.NoneYet(endOffset);
       }
@@ -128,7 +129,8 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
       return OptionalLong.empty();
     }
     long endOffset = replica.endOffset();
-    return OptionalLong.of(replica.log().times().offsetNear(timestampMs).orElse(endOffset));
+    return OptionalLong.of(
+        replica.log().timestamps().estimateOffset(timestampMs).orElse(endOffset));
   }
 
   @Override
@@ -137,7 +139,7 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
     PartitionReplica replica = store.find(topicId, partition);
     return replica == null
         ? OptionalLong.empty()
-        : replica.log().times().firstTimestampMs(fromOffset);
+        : replica.log().timestamps().firstTimestampMs(fromOffset);
   }
 
   @Override
@@ -165,7 +167,7 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
     PartitionReplica replica = store.find(topicId, partition);
     return replica == null
         ? Optional.empty()
-        : replica.repair().knownDamage().stream()
+        : replica.repair().knownCorruptRanges().stream()
             .filter(damage -> damage.startOffset() <= offset && offset < damage.nextOffset())
             .map(damage -> new Range(damage.startOffset(), damage.nextOffset()))
             .max(Comparator.comparingLong(Range::startOffset));

@@ -217,7 +217,7 @@ public final class PartitionDirectories {
     List<String> others = new ArrayList<>();
     for (String name : namesOnDisk(metadata)) {
       if (disk.exists(path(name)) && PartitionMetadata.read(disk, path(name)).isEmpty()) {
-        (log.isIn(disk, path(name)) ? whole : others).add(name);
+        (log.hasAllFilesIn(disk, path(name)) ? whole : others).add(name);
       }
     }
     whole.addAll(others);

@@ -8,7 +8,7 @@ import io.ottla.state.producer.KafkaProducerStates;
 import io.ottla.state.producer.ProducerMemory;
 import io.ottla.storage.log.LogCheckpoint;
 import io.ottla.storage.log.PartitionLog;
-import io.ottla.storage.segment.OpenFiles;
+import io.ottla.storage.segment.OpenFileCache;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -22,7 +22,7 @@ final class PartitionOpener {
   private final int group;
   private final Disk disk;
   private final PartitionDirectories directories;
-  private final OpenFiles openFiles;
+  private final OpenFileCache openFiles;
   private final ProducerMemory.StoreMemory memory;
   private final OtherReplicas others;
 
@@ -31,7 +31,7 @@ final class PartitionOpener {
       int group,
       Disk disk,
       PartitionDirectories directories,
-      OpenFiles openFiles,
+      OpenFileCache openFiles,
       ProducerMemory.StoreMemory memory,
       OtherReplicas others) {
     this.store = store;
@@ -107,7 +107,7 @@ final class PartitionOpener {
 
   private void repairFromOthers(PartitionMetadata metadata, PartitionLog log) {
     log.repair()
-        .copyFrom(new ReplicaCopies(store, others, metadata.topicId(), metadata.partition()));
+        .setSource(new ReplicaCopies(store, others, metadata.topicId(), metadata.partition()));
   }
 
   /**

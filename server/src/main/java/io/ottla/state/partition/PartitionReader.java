@@ -51,9 +51,11 @@ public interface PartitionReader {
 
   /**
    * Returns the largest epoch up to {@code leaderEpoch} that appended records, and the offset
-   * behind them; see {@link LeaderEpochCache#endOf}. Returns empty if the partition is not here.
+   * behind them; see {@link LeaderEpochCache#endOffsetFor}. Returns empty if the partition is not
+   * here.
    */
-  Optional<LeaderEpochCache.End> endOfEpoch(UUID topicId, int partition, int leaderEpoch);
+  Optional<LeaderEpochCache.EpochEndOffset> endOfEpoch(
+      UUID topicId, int partition, int leaderEpoch);
 
   /**
    * Returns the leader epoch that appended the record before an offset. Returns -1 if there is no

@@ -98,7 +98,7 @@ public final class PartitionReplica {
    * none.
    */
   long compactableBelow() {
-    return config.compacted() ? log.activeOffset() : compactedBelow;
+    return config.compacted() ? log.activeSegmentBaseOffset() : compactedBelow;
   }
 
   /** Returns the offset behind the last compacted segment, which is never the active one. */
@@ -131,7 +131,7 @@ public final class PartitionReplica {
 
   /** Returns the offset of the first open transaction, or else the end. */
   public long stableOffset() {
-    return log.stableOffset();
+    return log.lastStableOffset();
   }
 
   /**
@@ -142,10 +142,10 @@ public final class PartitionReplica {
       List<TransactionRange> undecided, long offset, int maxBytes) throws IOException {
     Predicate<RecordBatch> isLeftOut =
         log.transactions()
-            .abortedBatches()
-            .or(batch -> undecided.stream().anyMatch(range -> range.has(batch)));
+            .abortedBatchPredicate()
+            .or(batch -> undecided.stream().anyMatch(range -> range.contains(batch)));
     return log.read(offset, maxBytes) instanceof ReadResult.Batches(ByteBuffer bytes, _)
-        ? Optional.of(BatchPatch.blanked(bytes, isLeftOut))
+        ? Optional.of(BatchPatch.stripRecords(bytes, isLeftOut))
         : Optional.empty();
   }
 
@@ -191,7 +191,7 @@ public final class PartitionReplica {
   void configure(PartitionConfig next) {
     compactedBelow = compactedBelow(log);
     config = next;
-    log.configure(next.logConfig());
+    log.updateConfig(next.logConfig());
   }
 
   /**
@@ -202,7 +202,7 @@ public final class PartitionReplica {
    */
   synchronized void removeDoomed(LogCapture capture) throws IOException {
     if (!dropped) {
-      capture.removeDoomed();
+      capture.deleteObsoleteFiles();
     }
   }
 

@@ -1,6 +1,6 @@
 package io.ottla.state.partition;
 
-import io.ottla.storage.log.BatchCopies;
+import io.ottla.storage.log.RepairSource;
 import io.ottla.storage.segment.BatchPosition;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  */
 record ReplicaCopies(
     DataGroupStateMachine asking, OtherReplicas others, UUID topicId, int partition)
-    implements BatchCopies {
+    implements RepairSource {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaCopies.class);
 
   @Override

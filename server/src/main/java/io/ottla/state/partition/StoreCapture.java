@@ -78,7 +78,7 @@ final class StoreCapture implements ReplicatedState.Capture {
     for (PartitionCapture part : parts) {
       try {
         forceDirectory(part.replica());
-        part.log().force();
+        part.log().flush();
       } catch (IOException e) {
         if (!part.replica().isDropped()) {
           throw e;

@@ -8,23 +8,23 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * The first file of a backup, which says what the backup holds. Immutable.
+ * The first file of a backup, which describes its content. Immutable.
  *
  * @param format always {@value #FORMAT}
- * @param version the version of the format
- * @param createdAt the time at which the backup began, ISO 8601 in UTC
- * @param cluster the cluster from which the backup comes
- * @param wholeCluster whether the backup holds all topics that the cluster had
- * @param topics the topics, in the order in which their events follow
- * @param queues the names of these topics' queues, which the backup does not hold; left out if
- *     there are none
+ * @param version the format version
+ * @param createdAt the start time of the backup, as ISO 8601 in UTC
+ * @param cluster the source cluster
+ * @param includesAllTopics whether the backup includes every topic of the cluster
+ * @param topics the topics, in archive order
+ * @param queues the names of the queues on these topics. The queues themselves are not backed up.
+ *     Omitted from the JSON if empty
  */
 public record BackupHeader(
     @JsonProperty("format") String format,
     @JsonProperty("version") int version,
     @JsonProperty("created_at") String createdAt,
     @JsonProperty("cluster") BackedUpCluster cluster,
-    @JsonProperty("whole_cluster") boolean wholeCluster,
+    @JsonProperty("whole_cluster") boolean includesAllTopics,
     @JsonProperty("topics") List<BackedUpTopic> topics,
     @JsonProperty("queues")
         @JacksonInject(value = "none", useInput = OptBoolean.TRUE)
@@ -33,41 +33,45 @@ public record BackupHeader(
   /** The name of the format. */
   public static final String FORMAT = "ottla-backup";
 
-  /** The newest version, and the only one so far. */
+  /** The current format version, and the only one so far. */
   public static final int VERSION = 1;
 
-  /** The characters in names of clusters and topics. Names of files are made of them. */
-  private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,249}");
+  /** Matches valid cluster and topic names. Enforced because file names are derived from them. */
+  private static final Pattern VALID_NAME = Pattern.compile("[A-Za-z0-9._-]{1,249}");
 
   public BackupHeader {
     topics = List.copyOf(topics);
   }
 
-  /** Creates the heading of a new backup. */
+  /** Creates a header in the current format, without queue names. */
   public BackupHeader(
-      String createdAt, BackedUpCluster cluster, boolean wholeCluster, List<BackedUpTopic> topics) {
-    this(FORMAT, VERSION, createdAt, cluster, wholeCluster, topics, List.of());
+      String createdAt,
+      BackedUpCluster cluster,
+      boolean includesAllTopics,
+      List<BackedUpTopic> topics) {
+    this(FORMAT, VERSION, createdAt, cluster, includesAllTopics, topics, List.of());
   }
 
-  public BackupHeader naming(List<String> names) {
-    return new BackupHeader(format, version, createdAt, cluster, wholeCluster, topics, names);
+  public BackupHeader withQueues(List<String> queueNames) {
+    return new BackupHeader(
+        format, version, createdAt, cluster, includesAllTopics, topics, queueNames);
   }
 
-  private static void requireName(String name) {
-    if (!NAME.matcher(name).matches()) {
-      throw new IllegalArgumentException("neither a cluster nor a topic can have this name");
+  private static void requireValidName(String name) {
+    if (!VALID_NAME.matcher(name).matches()) {
+      throw new IllegalArgumentException("invalid cluster or topic name");
     }
   }
 
   /**
-   * The cluster from which a backup comes.
+   * The source cluster of a backup.
    *
-   * @param number the cluster's number in its deployment
+   * @param number the number of the cluster within its deployment
    * @param brokers the number of brokers
-   * @param partitions the default number of partitions of a topic
-   * @param retentionHours the default retention of a topic; -1 = for ever
-   * @param consumersRegistered the number of consumer ids that the cluster had given
-   * @param producersRegistered the number of producer ids that the cluster had given
+   * @param partitions the default partition count for topics
+   * @param retentionHours the default retention for topics, or -1 for unlimited
+   * @param consumersRegistered the number of consumer ids that the cluster had allocated
+   * @param producersRegistered the number of producer ids that the cluster had allocated
    */
   public record BackedUpCluster(
       @JsonProperty("name") String name,
@@ -78,14 +82,14 @@ public record BackupHeader(
       @JsonProperty("consumers_registered") long consumersRegistered,
       @JsonProperty("producers_registered") long producersRegistered) {
     public BackedUpCluster {
-      requireName(name);
+      requireValidName(name);
     }
   }
 
   /**
-   * A topic with its settings, as the HTTP API names them.
+   * A topic and its settings, which are named as in the HTTP API.
    *
-   * @param partitions the offsets of each partition, from partition 0 on
+   * @param partitions the offset ranges, indexed by partition number; never empty
    */
   public record BackedUpTopic(
       @JsonProperty("name") String name,
@@ -99,25 +103,25 @@ public record BackupHeader(
       @JsonProperty("partitions") List<BackedUpRange> partitions) {
     public BackedUpTopic {
       partitions = List.copyOf(partitions);
-      requireName(name);
+      requireValidName(name);
       if (partitions.isEmpty()) {
-        throw new IllegalArgumentException("a topic has no partitions");
+        throw new IllegalArgumentException("a topic must have at least one partition");
       }
     }
   }
 
   /**
-   * The offsets of a partition in the backup.
+   * The offset range of a partition in the backup.
    *
-   * @param startOffset the first offset that may be read
-   * @param endOffset the next offset, exclusive end
+   * @param startOffset the first readable offset
+   * @param endOffset the end offset, exclusive
    */
   public record BackedUpRange(
       @JsonProperty("start_offset") long startOffset, @JsonProperty("end_offset") long endOffset) {
     public BackedUpRange {
       if (startOffset < 0 || endOffset < startOffset) {
         throw new IllegalArgumentException(
-            "no partition has the offsets %d to %d".formatted(startOffset, endOffset));
+            "invalid offset range: %d to %d".formatted(startOffset, endOffset));
       }
     }
   }

@@ -8,8 +8,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The JSON of a backup's descriptions. Strict: a field that is unknown, missing or of another type
- * is an error, since only another version of the format may have it. Thread-safe.
+ * Reads and writes the JSON files of a backup. Parsing is strict: an unknown, missing or mistyped
+ * field is an error, because any change to the fields requires a new format version. Thread-safe.
  */
 final class BackupJson {
 
@@ -26,8 +26,8 @@ final class BackupJson {
 
   private BackupJson() {}
 
-  /** Returns the value as one line, with a line feed. */
-  static byte[] line(Object value) {
+  /** Serializes a value as a single line, terminated by a line feed. */
+  static byte[] writeLine(Object value) {
     byte[] json = JSON.writeValueAsBytes(value);
     byte[] line = new byte[json.length + 1];
     System.arraycopy(json, 0, line, 0, json.length);
@@ -36,34 +36,36 @@ final class BackupJson {
   }
 
   /**
-   * Reads a value from {@code bytes[from, to)}.
+   * Parses a value from {@code bytes[from, to)}.
    *
-   * @throws DamagedBackupException if the bytes are not such a value
+   * @throws DamagedBackupException if the bytes are not valid JSON for the type
    */
   static <T> T read(Class<T> type, byte[] bytes, int from, int to) throws DamagedBackupException {
     try {
       return JSON.readValue(bytes, from, to - from, type);
     } catch (JacksonException e) {
-      throw new DamagedBackupException("it is not understood: " + e.getOriginalMessage(), e);
+      throw new DamagedBackupException("invalid JSON: " + e.getOriginalMessage(), e);
     }
   }
 
   /**
-   * Checks the format and version of a heading before it is read as one, since another version may
-   * have other fields.
+   * Checks the format name and version. Must run before the header is deserialized, because other
+   * versions may have different fields.
    */
-  static void requireVersion(JsonNode tree) throws DamagedBackupException {
+  static void requireSupportedVersion(JsonNode tree) throws DamagedBackupException {
     int version = tree.path("version").asInt(-1);
     if (!tree.path("format").asString("").equals(BackupHeader.FORMAT) || version < 0) {
-      throw new DamagedBackupException("this is not a backup of Ottla");
+      throw new DamagedBackupException("not an Ottla backup");
     }
     if (version != BackupHeader.VERSION) {
       throw new DamagedBackupException(
-          "the backup has version %d of the format, and this program reads version %d: use %s"
+          "the backup has format version %d, but this program supports only version %d: use %s"
               .formatted(
                   version,
                   BackupHeader.VERSION,
-                  version > BackupHeader.VERSION ? "a newer Ottla" : "the Ottla that wrote it"));
+                  version > BackupHeader.VERSION
+                      ? "a newer version of Ottla"
+                      : "the version of Ottla that created it"));
     }
   }
 }

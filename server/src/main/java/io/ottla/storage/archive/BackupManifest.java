@@ -4,32 +4,32 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
 
 /**
- * The last description in a backup, which seals everything before it. Immutable.
+ * The trailer of a backup, with the checksums of all files that precede it. Immutable.
  *
- * @param parts the parts of the backup, in their order
- * @param deletedTopics the topics that were deleted while the backup was made. Some of their events
- *     may be missing, and a restore leaves these topics out
- * @param groups the number of consumer groups
+ * @param parts the parts of the backup, in archive order
+ * @param deletedTopics the topics that were deleted during the backup. They may be incomplete, so a
+ *     restore skips them
+ * @param groupCount the number of {@link GroupCommits} records
  */
 public record BackupManifest(
     @JsonProperty("parts") List<Part> parts,
     @JsonProperty("deleted_topics") List<String> deletedTopics,
-    @JsonProperty("groups") long groups) {
+    @JsonProperty("groups") long groupCount) {
   public BackupManifest {
     parts = List.copyOf(parts);
     deletedTopics = List.copyOf(deletedTopics);
   }
 
   /**
-   * The files of one directory, or one file at the top.
+   * A checksummed unit of the archive: all files of one directory, or a single top-level file.
    *
-   * @param files the number of files
-   * @param bytes the size of all files together
-   * @param sha256 the SHA-256 of the files' bytes, one file after the other, in hexadecimal
+   * @param fileCount the number of files
+   * @param sizeBytes the total size of the files
+   * @param sha256 the SHA-256 of the concatenated file contents, in hexadecimal
    */
   public record Part(
       @JsonProperty("name") String name,
-      @JsonProperty("files") long files,
-      @JsonProperty("bytes") long bytes,
+      @JsonProperty("files") long fileCount,
+      @JsonProperty("bytes") long sizeBytes,
       @JsonProperty("sha256") String sha256) {}
 }

@@ -12,246 +12,254 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Reads a backup and checks every bit of it. Needs no server, and no more memory than one file of
- * the backup. Has one owner and is used once.
+ * Reads a backup and verifies every byte of it. Works offline, and buffers one archived file at a
+ * time. Single use; not thread-safe.
  *
- * <h2>What is checked</h2>
+ * <h2>Checks</h2>
  *
  * <ul>
- *   <li>Each header and each padding has exactly the bytes that the writer would make.
- *   <li>Each batch has its checksum, and begins where the one before it ends.
- *   <li>Each partition reaches from the start to the end in the heading, except in topics that were
- *       deleted meanwhile.
- *   <li>Each part has the size and SHA-256 in the manifest, and the manifest has its own.
- *   <li>Nothing follows the end.
+ *   <li>All tar headers and padding are byte-identical to what the writer produces.
+ *   <li>Each batch has a valid checksum and starts at the offset where the previous one ends.
+ *   <li>Each partition covers the offset range in the backup header, unless its topic was deleted
+ *       during the backup.
+ *   <li>Each part matches its size and SHA-256 in the manifest, and the manifest matches its own
+ *       checksum.
+ *   <li>No data follows the end-of-archive marker.
  * </ul>
  */
 public final class BackupReader {
   private final InputStream in;
-  private final BackupContent content;
-  private final PartSums sums = new PartSums();
+  private final BackupVisitor visitor;
+  private final PartDigests digests = new PartDigests();
 
-  /** The number of bytes that were read. */
+  /** The number of bytes read so far. */
   private long positionBytes;
 
-  /** The time of all files; -1 before the first. */
-  private long seconds = -1;
+  /** The modification time common to all files, or -1 until the first tar header is read. */
+  private long mtimeSeconds = -1;
 
-  /** A file of the archive, with the position at which its header begins. */
-  @SuppressWarnings("ArrayRecordComponent") // handed on, never compared
+  /** A file in the archive, with the position of its tar header. */
+  @SuppressWarnings("ArrayRecordComponent") // instances are never compared
   private record BackupFile(String path, byte[] content, long positionBytes) {}
 
-  /** A step that may find a file damaged. */
-  private interface Check<T> {
+  /** A parsing or verification step that throws if a file is damaged. */
+  private interface FileCheck<T> {
     T run() throws IOException;
   }
 
-  private BackupReader(InputStream in, BackupContent content) {
+  private BackupReader(InputStream in, BackupVisitor visitor) {
     this.in = in;
-    this.content = content;
+    this.visitor = visitor;
   }
 
   /**
-   * Reads a backup to its end.
+   * Reads and verifies an entire backup, passing its content to a visitor. Does not close the
+   * stream.
    *
-   * @return the manifest of the backup, which is whole
-   * @throws DamagedBackupException if the backup is damaged, cut short, extended or of another
-   *     version
-   * @throws IOException if the input fails, or {@code content} throws it
+   * @return the manifest of the verified backup
+   * @throws DamagedBackupException if the backup is corrupt or truncated, has trailing data, or has
+   *     an unsupported version
+   * @throws IOException if reading fails, or if {@code visitor} throws it
    */
-  public static BackupManifest read(InputStream in, BackupContent content) throws IOException {
-    return new BackupReader(in, content).read();
+  public static BackupManifest read(InputStream in, BackupVisitor visitor) throws IOException {
+    return new BackupReader(in, visitor).read();
   }
 
-  /** Reads only the heading of a backup. Whether the rest is whole is not known then. */
-  public static BackupHeader heading(InputStream in) throws IOException {
-    return new BackupReader(in, BackupContent.CHECKED_ONLY).heading();
+  /** Reads only the header of a backup, without verifying the rest. */
+  public static BackupHeader readHeader(InputStream in) throws IOException {
+    return new BackupReader(in, BackupVisitor.DISCARD).readHeader();
   }
 
-  private BackupHeader heading() throws IOException {
-    BackupFile first = next();
-    if (!first.path().equals(BackupFiles.HEADING)) {
+  private BackupHeader readHeader() throws IOException {
+    BackupFile firstFile = readFile();
+    if (!firstFile.path().equals(BackupFiles.HEADER)) {
       throw notABackup();
     }
-    byte[] json = first.content();
-    BackupJson.requireVersion(
-        in(first, () -> BackupJson.read(JsonNode.class, json, 0, json.length)));
-    BackupHeader heading =
-        in(first, () -> BackupJson.read(BackupHeader.class, json, 0, json.length));
-    if (seconds != in(first, () -> secondsOf(heading))) {
-      throw damaged(first, "the time of the files is not that of the backup", null);
+    byte[] json = firstFile.content();
+    BackupJson.requireSupportedVersion(
+        checkFile(firstFile, () -> BackupJson.read(JsonNode.class, json, 0, json.length)));
+    BackupHeader header =
+        checkFile(firstFile, () -> BackupJson.read(BackupHeader.class, json, 0, json.length));
+    if (mtimeSeconds != checkFile(firstFile, () -> createdAtSeconds(header))) {
+      throw damaged(firstFile, "the file's modification time does not match created_at", null);
     }
-    return heading;
+    return header;
   }
 
   private BackupManifest read() throws IOException {
-    BackupHeader heading = heading();
-    content.heading(heading);
-    PartitionOrder order = new PartitionOrder(heading);
-    BackupFile file = next();
+    BackupHeader header = readHeader();
+    visitor.onHeader(header);
+    BatchSequenceVerifier verifier = new BatchSequenceVerifier(header);
+    BackupFile file = readFile();
     while (file.path().startsWith("topics/")) {
-      BackupFile given = file;
-      ByteBuffer batches = in(given, () -> order.take(given.path(), given.content()));
-      content.batches(order.topic(), order.partition(), batches);
-      file = next();
+      BackupFile batchFile = file;
+      ByteBuffer batches =
+          checkFile(batchFile, () -> verifier.verifyFile(batchFile.path(), batchFile.content()));
+      visitor.onBatches(verifier.topicIndex(), verifier.partition(), batches);
+      file = readFile();
     }
-    for (int number = 1; file.path().equals(BackupFiles.ids(number)); number++) {
-      ids(file, heading);
-      file = next();
+    for (int number = 1; file.path().equals(BackupFiles.idFile(number)); number++) {
+      readIds(file, header);
+      file = readFile();
     }
-    long groups = 0;
-    for (int number = 1; file.path().equals(BackupFiles.groups(number)); number++) {
-      groups += groups(file);
-      file = next();
+    long groupCount = 0;
+    for (int number = 1; file.path().equals(BackupFiles.groupFile(number)); number++) {
+      groupCount += readGroups(file);
+      file = readFile();
     }
-    return end(file, order, groups);
+    return readTrailer(file, verifier, groupCount);
   }
 
-  private static long secondsOf(BackupHeader heading) throws DamagedBackupException {
+  private static long createdAtSeconds(BackupHeader header) throws DamagedBackupException {
     try {
-      return Instant.parse(heading.createdAt()).getEpochSecond();
+      return Instant.parse(header.createdAt()).getEpochSecond();
     } catch (DateTimeException e) {
-      throw new DamagedBackupException("created_at is not a time", e);
+      throw new DamagedBackupException("created_at is not a valid timestamp", e);
     }
   }
 
-  private void ids(BackupFile file, BackupHeader heading) throws IOException {
+  private void readIds(BackupFile file, BackupHeader header) throws IOException {
     ByteBuffer ids = ByteBuffer.wrap(file.content());
     if (ids.remaining() < 2 * Integer.BYTES) {
-      throw damaged(file, "it is cut short", null);
+      throw damaged(file, "the file is truncated", null);
     }
-    int topic = ids.getInt();
+    int topicIndex = ids.getInt();
     int partition = ids.getInt();
-    if (topic < 0
-        || topic >= heading.topics().size()
+    if (topicIndex < 0
+        || topicIndex >= header.topics().size()
         || partition < 0
-        || partition >= heading.topics().get(topic).partitions().size()) {
-      throw damaged(file, "it names no partition of the backup", null);
+        || partition >= header.topics().get(topicIndex).partitions().size()) {
+      throw damaged(file, "the file refers to a partition that is not in the backup", null);
     }
-    content.ids(topic, partition, ids);
+    visitor.onIds(topicIndex, partition, ids);
   }
 
-  private long groups(BackupFile file) throws IOException {
+  private long readGroups(BackupFile file) throws IOException {
     byte[] lines = file.content();
-    long groups = 0;
-    int from = 0;
-    for (int at = 0; at < lines.length; at++) {
-      if (lines[at] == '\n') {
-        int start = from;
-        int end = at;
-        content.group(in(file, () -> BackupJson.read(GroupCommits.class, lines, start, end)));
-        groups++;
-        from = at + 1;
+    long groupCount = 0;
+    int lineStart = 0;
+    for (int position = 0; position < lines.length; position++) {
+      if (lines[position] == '\n') {
+        int start = lineStart;
+        int end = position;
+        visitor.onGroup(
+            checkFile(file, () -> BackupJson.read(GroupCommits.class, lines, start, end)));
+        groupCount++;
+        lineStart = position + 1;
       }
     }
-    if (from < lines.length) {
-      throw damaged(file, "the last line has no end", null);
+    if (lineStart < lines.length) {
+      throw damaged(file, "the last line is not terminated", null);
     }
-    return groups;
+    return groupCount;
   }
 
-  private BackupManifest end(BackupFile file, PartitionOrder order, long groups)
-      throws IOException {
+  private BackupManifest readTrailer(
+      BackupFile file, BatchSequenceVerifier verifier, long groupCount) throws IOException {
     if (!file.path().equals(BackupFiles.MANIFEST)) {
-      throw damaged(file, "the file does not belong here", null);
+      throw damaged(file, "unexpected file", null);
     }
-    BackupFile seal = next();
-    if (!seal.path().equals(BackupFiles.SEAL)
-        || !Arrays.equals(seal.content(), BackupFiles.seal(file.content()))) {
-      throw damaged(file, "it does not have the checksum in " + BackupFiles.SEAL, null);
+    BackupFile checksumFile = readFile();
+    if (!checksumFile.path().equals(BackupFiles.MANIFEST_CHECKSUM)
+        || !Arrays.equals(
+            checksumFile.content(), BackupFiles.checksumFileContent(file.content()))) {
+      throw damaged(file, "the checksum does not match " + BackupFiles.MANIFEST_CHECKSUM, null);
     }
     byte[] json = file.content();
     BackupManifest manifest =
-        in(file, () -> BackupJson.read(BackupManifest.class, json, 0, json.length));
-    compare(manifest);
-    for (String topic : order.end()) {
+        checkFile(file, () -> BackupJson.read(BackupManifest.class, json, 0, json.length));
+    verifyDigests(manifest);
+    for (String topic : verifier.finish()) {
       if (!manifest.deletedTopics().contains(topic)) {
-        throw new DamagedBackupException("the backup lacks events of topic " + topic);
+        throw new DamagedBackupException("the backup is missing events of topic " + topic);
       }
     }
-    if (manifest.groups() != groups) {
-      throw new DamagedBackupException("the backup lacks consumer groups");
+    if (manifest.groupCount() != groupCount) {
+      throw new DamagedBackupException("the backup is missing consumer groups");
     }
     for (int i = 0; i < 2; i++) {
-      if (!TarHeader.isZero(bytes(TarHeader.BLOCK_BYTES, "its end"))) {
+      if (!TarHeader.isZeroBlock(readFully(TarHeader.BLOCK_BYTES, "the end-of-archive marker"))) {
         throw new DamagedBackupException(
-            "the backup is damaged at its end, before byte " + positionBytes);
+            "the backup is damaged: invalid end-of-archive marker before byte " + positionBytes);
       }
     }
     if (in.read() >= 0) {
       throw new DamagedBackupException(
-          "something follows the end of the backup, from byte %d on".formatted(positionBytes));
+          "unexpected data after the end of the backup, at byte %d".formatted(positionBytes));
     }
     return manifest;
   }
 
-  private void compare(BackupManifest manifest) throws DamagedBackupException {
-    var found = sums.end();
-    for (int i = 0; i < Math.max(found.size(), manifest.parts().size()); i++) {
-      var wanted = i < manifest.parts().size() ? manifest.parts().get(i) : found.get(i);
-      if (i >= found.size() || i >= manifest.parts().size() || !found.get(i).equals(wanted)) {
+  private void verifyDigests(BackupManifest manifest) throws DamagedBackupException {
+    var actual = digests.finishPart();
+    for (int i = 0; i < Math.max(actual.size(), manifest.parts().size()); i++) {
+      var expected = i < manifest.parts().size() ? manifest.parts().get(i) : actual.get(i);
+      if (i >= actual.size() || i >= manifest.parts().size() || !actual.get(i).equals(expected)) {
         throw new DamagedBackupException(
-            "the backup is damaged in %s: its size or SHA-256 is not that in %s"
-                .formatted(wanted.name(), BackupFiles.MANIFEST));
+            "the backup is damaged in %s: the size or SHA-256 does not match %s"
+                .formatted(expected.name(), BackupFiles.MANIFEST));
       }
     }
   }
 
-  private BackupFile next() throws IOException {
-    long at = positionBytes;
-    byte[] header = bytes(TarHeader.BLOCK_BYTES, at == 0 ? "its heading" : "the next file");
+  private BackupFile readFile() throws IOException {
+    long headerPosition = positionBytes;
+    byte[] header =
+        readFully(
+            TarHeader.BLOCK_BYTES, headerPosition == 0 ? "the first tar header" : "a tar header");
     String path = TarHeader.path(header);
     long sizeBytes = TarHeader.sizeBytes(header);
-    if (at == 0) {
-      seconds = TarHeader.seconds(header);
+    if (headerPosition == 0) {
+      mtimeSeconds = TarHeader.mtimeSeconds(header);
     }
-    if (!isHeader(header, path, sizeBytes)) {
-      throw at == 0
+    if (!isValidTarHeader(header, path, sizeBytes)) {
+      throw headerPosition == 0
           ? notABackup()
           : new DamagedBackupException(
-              "the backup is damaged at byte %d: no file begins there".formatted(at));
+              "the backup is damaged at byte %d: invalid tar header".formatted(headerPosition));
     }
     if (sizeBytes > BackupFiles.MAX_FILE_BYTES) {
       throw new DamagedBackupException(
-          "the backup is damaged at byte %d: %s is too large".formatted(at, path));
+          "the backup is damaged at byte %d: %s is too large".formatted(headerPosition, path));
     }
-    BackupFile file = new BackupFile(path, bytes((int) sizeBytes, path), at);
+    BackupFile file = new BackupFile(path, readFully((int) sizeBytes, path), headerPosition);
     int paddingBytes = TarHeader.paddingBytes(sizeBytes);
-    if (!Arrays.equals(bytes(paddingBytes, path), new byte[paddingBytes])) {
-      throw damaged(file, "there are bytes behind its end", null);
+    if (!Arrays.equals(readFully(paddingBytes, path), new byte[paddingBytes])) {
+      throw damaged(file, "the padding after the file is not zero", null);
     }
     if (path.equals(BackupFiles.FAILURE)) {
       throw new DamagedBackupException(
-          "the backup is not whole, since the server gave it up: "
+          "the backup is incomplete because the server aborted it: "
               + new String(file.content(), StandardCharsets.UTF_8).strip());
     }
-    if (!path.equals(BackupFiles.MANIFEST) && !path.equals(BackupFiles.SEAL)) {
-      sums.add(path, file.content(), file.content().length);
+    if (!path.equals(BackupFiles.MANIFEST) && !path.equals(BackupFiles.MANIFEST_CHECKSUM)) {
+      digests.add(path, file.content(), file.content().length);
     }
     return file;
   }
 
-  private boolean isHeader(byte[] header, String path, long sizeBytes) {
+  private boolean isValidTarHeader(byte[] header, String path, long sizeBytes) {
     try {
-      return seconds >= 0
+      return mtimeSeconds >= 0
           && sizeBytes >= 0
-          && Arrays.equals(header, TarHeader.of(path, sizeBytes, seconds));
+          && Arrays.equals(header, TarHeader.encode(path, sizeBytes, mtimeSeconds));
     } catch (IllegalArgumentException e) {
-      return false; // no writer makes such a path
+      return false; // the writer cannot produce this path
     }
   }
 
-  private byte[] bytes(int count, String what) throws IOException {
+  private byte[] readFully(int count, String description) throws IOException {
     byte[] bytes = in.readNBytes(count);
     positionBytes += bytes.length;
     if (bytes.length < count) {
       throw new DamagedBackupException(
-          "the backup is cut short: it ends at byte %d, within %s".formatted(positionBytes, what));
+          "the backup is truncated at byte %d, in %s".formatted(positionBytes, description));
     }
     return bytes;
   }
 
-  private static <T> T in(BackupFile file, Check<T> check) throws IOException {
+  /** Runs a check, and adds the file's path and position to any damage that it reports. */
+  private static <T> T checkFile(BackupFile file, FileCheck<T> check) throws IOException {
     try {
       return check.run();
     } catch (CorruptBatchException | DamagedBackupException e) {
@@ -260,16 +268,16 @@ public final class BackupReader {
   }
 
   private static DamagedBackupException damaged(
-      BackupFile file, String fact, @Nullable Exception cause) {
+      BackupFile file, String reason, @Nullable Exception cause) {
     String message =
-        "the backup is damaged in %s, which begins at byte %d: %s"
-            .formatted(file.path(), file.positionBytes(), fact);
+        "the backup is damaged in %s, which starts at byte %d: %s"
+            .formatted(file.path(), file.positionBytes(), reason);
     return cause == null
         ? new DamagedBackupException(message)
         : new DamagedBackupException(message, cause);
   }
 
   private static DamagedBackupException notABackup() {
-    return new DamagedBackupException("this is not a backup of Ottla");
+    return new DamagedBackupException("not an Ottla backup");
   }
 }

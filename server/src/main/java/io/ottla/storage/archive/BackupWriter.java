@@ -9,105 +9,114 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * Writes a backup. The heading comes first, then the batches of each partition in the heading's
- * order, and then their ids. The consumer groups and the manifest follow. Holds one file at a time.
- * Has one owner.
+ * Writes a backup as a tar archive. The header comes first, followed by the batches of each
+ * partition in header order, the event ids, the consumer groups and the manifest. Buffers one file
+ * at a time. Not thread-safe.
  */
 public final class BackupWriter {
-  /** The number of bytes of batches that a file should have; only a single batch may be larger. */
-  public static final int FILE_BYTES = 1 << 20;
+  /**
+   * The target size of a file. A batch file should exceed it only if it contains a single batch.
+   */
+  public static final int TARGET_FILE_BYTES = 1 << 20;
 
   private final OutputStream out;
-  private final BackupHeader heading;
-  private final long seconds;
-  private final PartSums sums = new PartSums();
-  private final ByteArrayOutputStream lines = new ByteArrayOutputStream();
-  private int idFiles;
-  private int groupFiles;
-  private long groups;
+  private final BackupHeader header;
+  private final long mtimeSeconds;
+  private final PartDigests digests = new PartDigests();
+  private final ByteArrayOutputStream groupBuffer = new ByteArrayOutputStream();
+  private int idFileCount;
+  private int groupFileCount;
+  private long groupCount;
 
-  private BackupWriter(OutputStream out, BackupHeader heading) {
+  private BackupWriter(OutputStream out, BackupHeader header) {
     this.out = out;
-    this.heading = heading;
-    this.seconds = Instant.parse(heading.createdAt()).getEpochSecond();
+    this.header = header;
+    this.mtimeSeconds = Instant.parse(header.createdAt()).getEpochSecond();
   }
 
-  /** Begins a backup with its heading. */
-  public static BackupWriter begin(OutputStream out, BackupHeader heading) throws IOException {
-    BackupWriter writer = new BackupWriter(out, heading);
-    writer.part(BackupFiles.HEADING, BackupJson.line(heading));
-    out.flush(); // the reader sees what comes, even if the first events take long
+  /** Starts a backup by writing and flushing its header. */
+  public static BackupWriter begin(OutputStream out, BackupHeader header) throws IOException {
+    BackupWriter writer = new BackupWriter(out, header);
+    writer.writeDigestedFile(BackupFiles.HEADER, BackupJson.writeLine(header));
+    out.flush(); // Deliver the header now, because reading the first events may be slow.
     return writer;
   }
 
   /**
-   * Writes the next batches of a partition.
+   * Writes the next batches of a partition as one file.
    *
-   * @param topic the topic's index in the heading
-   * @param batches whole batches, at least one; their first offset is where the last ones ended
+   * @param topicIndex the index of the topic in the header
+   * @param batches one or more complete batches, contiguous with those already written
    */
-  public void batches(int topic, int partition, ByteBuffer batches) throws IOException {
+  public void writeBatches(int topicIndex, int partition, ByteBuffer batches) throws IOException {
     byte[] bytes = new byte[batches.remaining()];
     batches.get(batches.position(), bytes);
     long baseOffset = batches.getLong(batches.position());
-    String directory = BackupFiles.directory(heading, topic, partition);
-    part(BackupFiles.batches(directory, baseOffset), bytes);
+    String directory = BackupFiles.partitionDirectory(header, topicIndex, partition);
+    writeDigestedFile(BackupFiles.batchFile(directory, baseOffset), bytes);
   }
 
-  /** Writes the next piece of the ids that a partition remembers. */
-  public void ids(int topic, int partition, byte[] ids) throws IOException {
-    ByteBuffer file = ByteBuffer.allocate(2 * Integer.BYTES + ids.length);
-    file.putInt(topic).putInt(partition).put(ids);
-    part(BackupFiles.ids(++idFiles), file.array());
+  /** Writes the next chunk of the event ids in a partition's deduplication window. */
+  public void writeIds(int topicIndex, int partition, byte[] ids) throws IOException {
+    ByteBuffer content = ByteBuffer.allocate(2 * Integer.BYTES + ids.length);
+    content.putInt(topicIndex).putInt(partition).put(ids);
+    writeDigestedFile(BackupFiles.idFile(++idFileCount), content.array());
   }
 
-  /** Writes the commits of a group. A group with many commits may be written in several pieces. */
-  public void group(GroupCommits group) throws IOException {
-    lines.writeBytes(BackupJson.line(group));
-    groups++;
-    if (lines.size() >= FILE_BYTES) {
+  /**
+   * Writes committed offsets of a consumer group. A large group may be split across several calls.
+   */
+  public void writeGroup(GroupCommits commits) throws IOException {
+    groupBuffer.writeBytes(BackupJson.writeLine(commits));
+    groupCount++;
+    if (groupBuffer.size() >= TARGET_FILE_BYTES) {
       flushGroups();
     }
   }
 
   private void flushGroups() throws IOException {
-    if (lines.size() > 0) {
-      groupFiles++;
-      part(BackupFiles.groups(groupFiles), lines.toByteArray());
-      lines.reset();
+    if (groupBuffer.size() > 0) {
+      groupFileCount++;
+      writeDigestedFile(BackupFiles.groupFile(groupFileCount), groupBuffer.toByteArray());
+      groupBuffer.reset();
     }
   }
 
   /**
-   * Seals the backup, which is whole then.
+   * Completes the backup by writing the manifest, its checksum and the end-of-archive marker.
+   * Flushes the stream, but does not close it.
    *
-   * @param deletedTopics the names of topics whose batches may be missing
+   * @param deletedTopics the topics deleted during the backup, whose batches may be missing
    */
   public void finish(List<String> deletedTopics) throws IOException {
     flushGroups();
-    byte[] manifest = BackupJson.line(new BackupManifest(sums.end(), deletedTopics, groups));
-    file(BackupFiles.MANIFEST, manifest);
-    file(BackupFiles.SEAL, BackupFiles.seal(manifest));
+    byte[] manifest =
+        BackupJson.writeLine(new BackupManifest(digests.finishPart(), deletedTopics, groupCount));
+    writeFile(BackupFiles.MANIFEST, manifest);
+    writeFile(BackupFiles.MANIFEST_CHECKSUM, BackupFiles.checksumFileContent(manifest));
     out.write(new byte[2 * TarHeader.BLOCK_BYTES]);
     out.flush();
   }
 
-  /** Tells the reader why the backup ends here. It is not whole and never will be. */
-  public void fail(String reason) throws IOException {
-    file(BackupFiles.FAILURE, (reason + "\n").getBytes(StandardCharsets.UTF_8));
+  /**
+   * Aborts the backup by writing a failure file. A reader rejects the archive and reports the
+   * reason.
+   */
+  public void abort(String reason) throws IOException {
+    writeFile(BackupFiles.FAILURE, (reason + "\n").getBytes(StandardCharsets.UTF_8));
     out.flush();
   }
 
-  private void part(String path, byte[] content) throws IOException {
-    sums.add(path, content, content.length);
-    file(path, content);
+  private void writeDigestedFile(String path, byte[] content) throws IOException {
+    digests.add(path, content, content.length);
+    writeFile(path, content);
   }
 
-  private void file(String path, byte[] content) throws IOException {
+  private void writeFile(String path, byte[] content) throws IOException {
     if (content.length > BackupFiles.MAX_FILE_BYTES) {
-      throw new IOException("a file is too large for a backup: path=" + path);
+      throw new IOException("backup file exceeds the maximum size: path=" + path);
     }
-    out.write(TarHeader.of(path, content.length, seconds));
+    out.write(TarHeader.encode(path, content.length, mtimeSeconds));
     out.write(content);
     out.write(new byte[TarHeader.paddingBytes(content.length)]);
   }

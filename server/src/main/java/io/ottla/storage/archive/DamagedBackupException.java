@@ -3,17 +3,17 @@ package io.ottla.storage.archive;
 import java.io.IOException;
 
 /**
- * Signals that bytes are not a whole backup that this build can read. The message says what is
- * wrong and where, in words for a person.
+ * Thrown when the input is not an intact backup in a supported format version. The message is meant
+ * for users, and describes the problem and its location.
  */
 public final class DamagedBackupException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  DamagedBackupException(String fact) {
-    super(fact);
+  DamagedBackupException(String message) {
+    super(message);
   }
 
-  DamagedBackupException(String fact, Throwable cause) {
-    super(fact, cause);
+  DamagedBackupException(String message, Throwable cause) {
+    super(message, cause);
   }
 }

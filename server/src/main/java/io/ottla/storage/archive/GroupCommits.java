@@ -3,7 +3,7 @@ package io.ottla.storage.archive;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
 
-/** The committed offsets of one consumer group, which are a line of a backup. Immutable. */
+/** Committed offsets of one consumer group, stored as one JSON line in a backup. Immutable. */
 public record GroupCommits(
     @JsonProperty("group") String group, @JsonProperty("offsets") List<BackedUpCommit> offsets) {
   public GroupCommits {
@@ -11,10 +11,10 @@ public record GroupCommits(
   }
 
   /**
-   * A commit.
+   * The committed offset of one partition.
    *
-   * @param offset the next offset to read, at most the partition's end in the backup
-   * @param metadata the reader's own text; empty if there is none
+   * @param offset the next offset to read; at most the partition's end offset in the backup
+   * @param metadata the metadata supplied by the consumer, or an empty string
    */
   public record BackedUpCommit(
       @JsonProperty("topic") String topic,

@@ -1,6 +1,6 @@
 /**
- * The format of backups, with its writer and its reader. The server writes and restores backups
- * with them, and the command line checks backups without a server. Nothing here knows a cluster.
+ * The backup archive format, with its writer and reader. The server uses it to create and restore
+ * backups, and the CLI to verify them offline. This package does not depend on a running cluster.
  */
 @NullMarked
 package io.ottla.storage.archive;

@@ -5,9 +5,9 @@ import java.util.UUID;
 /**
  * A row of {@code brokers}. Immutable.
  *
- * @param id the broker's number in the cluster, from 1
- * @param state a word for people: {@code running}, {@code stopped}, {@code failed}
- * @param directory relative to the data directory
+ * @param id the broker id within the cluster, starting at 1
+ * @param state a human-readable state: {@code running}, {@code stopped} or {@code failed}
+ * @param directory the broker directory, relative to the data directory
  */
 public record BrokerRow(
     int id,

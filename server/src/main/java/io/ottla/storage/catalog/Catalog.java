@@ -12,30 +12,30 @@ import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
 
 /**
- * A broker's state as a SQLite file, for people. It is written with a delay, and the system never
- * reads it.
+ * Mirrors a broker's state in a SQLite file that users can query. The file is updated
+ * asynchronously, and the server never reads its state from it.
  *
- * <p>No change to the file by others does harm. The next projection corrects edited rows. A file
- * that is not a sound catalog is moved to {@code catalog.db.damaged-<n>}, and a new catalog is
- * created. This applies to a damaged file, another program's file, a newer version, or a directory
- * in its place. An emptied file is filled again. While the file is locked or the disk is full, the
- * catalog stays as it is; a later projection catches up.
+ * <p>External changes to the file are harmless: the next update corrects edited rows and
+ * repopulates an emptied file. Anything that is not a valid catalog (a corrupt file, another
+ * application's database, a newer schema version or a directory) is moved to {@code
+ * catalog.db.damaged-<n>} and replaced with a new catalog. While the file is locked or the disk is
+ * full, the catalog stays unchanged, and a later update catches up.
  *
  * <h2>Threads</h2>
  *
- * Thread-safe, so that it can be stopped: one thread projects, and another may {@link #close},
- * which waits for a running projection. The lock guards the connection and is held during its I/O,
- * since no other thread ever waits for it.
+ * Thread-safe, to allow shutdown: one thread updates, and another may call {@link #close}, which
+ * waits for a running update. The lock guards the connection. It is held during I/O, because
+ * nothing else contends for it.
  *
  * <h2>Failure</h2>
  *
- * An {@code IOException} means that the disk failed, or that the file can be neither used nor moved
- * away. Later projections may still succeed.
+ * An {@code IOException} means that the disk failed, or that the file can be neither used nor
+ * quarantined. Later updates may still succeed.
  */
 public final class Catalog implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Catalog.class);
 
-  /** The maximum size of the WAL file, which grows while a reader never ends. */
+  /** The size limit of the WAL file, which keeps growing while a read transaction stays open. */
   private static final long WAL_LIMIT_BYTES = 64 << 20;
 
   private final Path file;
@@ -53,11 +53,11 @@ public final class Catalog implements AutoCloseable {
   }
 
   /**
-   * Opens the catalog in a file. Creates the file if it is missing, and replaces it if it is
-   * damaged. If the file cannot be opened yet because it is locked, {@link #project} tries again.
+   * Opens a catalog, creating the file if it is missing and replacing it if it is damaged. If the
+   * file is locked, {@link #update} retries opening it.
    *
-   * @param file in a directory that exists
-   * @throws IOException when the disk failed
+   * @param file the database file, whose parent directory must exist
+   * @throws IOException if the disk failed
    */
   public static Catalog open(Path file) throws IOException {
     return open(file, Schema.current(), WAL_LIMIT_BYTES);
@@ -65,23 +65,23 @@ public final class Catalog implements AutoCloseable {
 
   static Catalog open(Path file, Schema schema, long walLimitBytes) throws IOException {
     Catalog catalog = new Catalog(Objects.requireNonNull(file, "file"), schema, walLimitBytes);
-    catalog.attempt(_ -> true);
+    catalog.runWithRecovery(_ -> true);
     return catalog;
   }
 
   /**
-   * Makes the file show the snapshot, in one transaction. Rows that are already right are not
-   * written, and remaining rows keep their ids.
+   * Updates the file to match a snapshot, in one transaction. Unchanged rows are not written, and
+   * existing rows keep their ids.
    *
-   * @return whether the file shows the snapshot. False when the file is locked or the disk is full,
-   *     until a later projection catches up; also false after {@link #close}
-   * @throws IOException when the disk failed
+   * @return true if the file now matches the snapshot; false if the file is locked, the disk is
+   *     full or the catalog is closed
+   * @throws IOException if the disk failed
    */
-  public boolean project(CatalogSnapshot snapshot) throws IOException {
+  public boolean update(CatalogSnapshot snapshot) throws IOException {
     ConsistentRows rows = ConsistentRows.of(snapshot);
     lock.lock();
     try {
-      return !closed && attempt(open -> open.show(rows, walLimitBytes));
+      return !closed && runWithRecovery(db -> db.write(rows, walLimitBytes));
     } finally {
       lock.unlock();
     }
@@ -89,60 +89,65 @@ public final class Catalog implements AutoCloseable {
 
   /** An operation on the open connection. */
   private interface CatalogOperation {
-    boolean run(CatalogConnection open) throws SQLException, IOException;
+    boolean run(CatalogConnection db) throws SQLException, IOException;
   }
 
-  /** Runs the operation. If the file is damaged, runs it again with a new file. */
-  private boolean attempt(CatalogOperation work) throws IOException {
-    boolean madeAnew = false;
+  /**
+   * Runs an operation, connecting first if necessary. If the file is damaged, quarantines it and
+   * retries once with a new file.
+   */
+  private boolean runWithRecovery(CatalogOperation operation) throws IOException {
+    boolean recreated = false;
     while (true) {
       try {
-        if (connection != null && !connection.isInPlace()) {
-          LOG.warn("catalog was replaced, opening it again: file={}", file);
+        if (connection != null && !connection.refersToSameFiles()) {
+          LOG.warn("catalog file was replaced, reopening it: file={}", file);
           disconnect();
         }
-        if (connection != null && connection.isEdited()) {
+        if (connection != null && connection.isModifiedExternally()) {
           disconnect();
         }
         if (connection == null) {
           CatalogFile.createIfMissing(file);
           connection = CatalogConnection.open(file, schema);
         }
-        return caughtUp(work.run(connection), "a reader keeps its WAL from shrinking");
+        return recordOutcome(
+            operation.run(connection), "an open read transaction prevents WAL truncation");
       } catch (SQLException e) {
-        switch (Trouble.of(e, file)) {
-          case LATER -> {
-            return caughtUp(false, e.getMessage());
+        switch (FailureKind.classify(e, file)) {
+          case TRANSIENT -> {
+            return recordOutcome(false, e.getMessage());
           }
-          case DISK -> {
+          case DISK_FAILURE -> {
             disconnect();
-            throw new IOException("catalog cannot be written: " + file, e);
+            throw new IOException("failed to write catalog: " + file, e);
           }
-          case DAMAGE -> {
+          case DAMAGED_FILE -> {
             disconnect();
-            if (madeAnew) {
-              return caughtUp(false, "made anew and damaged again: " + e.getMessage());
+            if (recreated) {
+              return recordOutcome(false, "the recreated file is also damaged: " + e.getMessage());
             }
-            madeAnew = true;
-            Path aside = CatalogFile.setAside(file);
-            LOG.warn("damaged catalog set aside: file={} reason={}", aside, e.getMessage());
+            recreated = true;
+            Path quarantined = CatalogFile.quarantine(file);
+            LOG.warn("quarantined damaged catalog: file={} reason={}", quarantined, e.getMessage());
           }
         }
       }
     }
   }
 
-  private boolean caughtUp(boolean now, String reason) {
-    if (!now && !lagging) {
-      LOG.warn("catalog lags behind: file={} reason={}", file, reason);
-    } else if (now && lagging) {
+  /** Logs when the catalog starts or stops lagging, and returns {@code upToDate}. */
+  private boolean recordOutcome(boolean upToDate, String reason) {
+    if (!upToDate && !lagging) {
+      LOG.warn("catalog is lagging: file={} reason={}", file, reason);
+    } else if (upToDate && lagging) {
       LOG.info("catalog has caught up: file={}", file);
     }
-    lagging = !now;
-    return now;
+    lagging = !upToDate;
+    return upToDate;
   }
 
-  /** Closes the file, which stays as it is; later projections do not change it. */
+  /** Closes the catalog after any running update has finished. Later updates have no effect. */
   @Override
   public void close() {
     lock.lock();
@@ -161,44 +166,46 @@ public final class Catalog implements AutoCloseable {
     try {
       connection.close();
     } catch (SQLException e) {
-      LOG.warn("catalog did not close cleanly: file={}", file, e);
+      LOG.warn("failed to close catalog: file={}", file, e);
     }
     connection = null;
   }
 
-  /** The meaning of a SQLite error for the catalog. */
-  private enum Trouble {
-    /** The file is locked, or there is no room: the error is temporary. */
-    LATER,
-    /** The file is not a sound catalog. */
-    DAMAGE,
-    /** The disk or its file system fails. */
-    DISK;
+  /** Classifies SQLite errors by how the catalog handles them. */
+  private enum FailureKind {
+    /** A temporary condition, such as a locked file or a full disk. */
+    TRANSIENT,
+    /** The file is not a valid catalog. */
+    DAMAGED_FILE,
+    /** The disk or the file system reported an I/O error. */
+    DISK_FAILURE;
 
-    /** The mask of the primary result code, which is the lowest byte of an extended code. */
-    private static final int PRIMARY = 0xff;
+    /** Extracts the primary result code, which is the lowest byte of an extended result code. */
+    private static final int PRIMARY_CODE_MASK = 0xff;
 
-    static Trouble of(SQLException e, Path file) {
+    static FailureKind classify(SQLException e, Path file) {
       int code =
-          e instanceof SQLiteException sqlite ? sqlite.getResultCode().code : e.getErrorCode();
+          e instanceof SQLiteException sqliteException
+              ? sqliteException.getResultCode().code
+              : e.getErrorCode();
       if (e instanceof DamagedCatalogException
           || code == SQLiteErrorCode.SQLITE_IOERR_SHORT_READ.code) {
-        return DAMAGE;
+        return DAMAGED_FILE;
       }
       if (code == SQLiteErrorCode.SQLITE_IOERR_SHMSIZE.code) {
-        return LATER;
+        return TRANSIENT;
       }
-      return switch (SQLiteErrorCode.getErrorCode(code & PRIMARY)) {
+      return switch (SQLiteErrorCode.getErrorCode(code & PRIMARY_CODE_MASK)) {
         case SQLITE_BUSY,
             SQLITE_LOCKED,
             SQLITE_PROTOCOL,
             SQLITE_FULL,
             SQLITE_NOMEM,
             SQLITE_INTERRUPT ->
-            LATER;
-        case SQLITE_CANTOPEN -> CatalogFile.isReadable(file) ? LATER : DAMAGE;
-        case SQLITE_IOERR -> DISK;
-        default -> DAMAGE;
+            TRANSIENT;
+        case SQLITE_CANTOPEN -> CatalogFile.isAccessible(file) ? TRANSIENT : DAMAGED_FILE;
+        case SQLITE_IOERR -> DISK_FAILURE;
+        default -> DAMAGED_FILE;
       };
     }
   }

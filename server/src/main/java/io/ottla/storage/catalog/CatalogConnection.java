@@ -10,40 +10,40 @@ import org.jspecify.annotations.Nullable;
 import org.sqlite.SQLiteConfig;
 
 /**
- * The only connection of this process that writes a catalog, and the rows that the file showed
- * after the last projection. Has one owner at a time.
+ * The process's only write connection to a catalog, with a cache of the rows that it last wrote.
+ * Not thread-safe.
  *
- * <p>The file is not locked between projections, so others may write too. SQLite's {@code
- * data_version} then changes, and the rows in memory are no longer trusted. The owner opens the
- * file again, which checks it; then the tables are read and corrected.
+ * <p>The file is not locked between updates, so other processes may modify it. That changes
+ * SQLite's {@code data_version} and invalidates the cache. {@link Catalog} then reopens the file,
+ * which checks its integrity, and the tables are read back and corrected.
  */
 final class CatalogConnection implements AutoCloseable {
-  /** The time to wait for another connection's lock, before the next projection tries again. */
+  /** How long to wait for another connection's lock. After a timeout, the next update retries. */
   private static final int BUSY_TIMEOUT_MS = 250;
 
-  /** The size to which the WAL file shrinks after its content was copied into the database. */
-  private static final int WAL_KEPT_BYTES = 4 << 20;
+  /** The size to which the WAL file is truncated after a SQLite checkpoint. */
+  private static final int WAL_RETAINED_BYTES = 4 << 20;
 
   private final Path file;
   private final Connection connection;
   private final Schema schema;
-  private final Object identity;
-  private final Object walIdentity;
-  private @Nullable ConsistentRows shown;
-  private long shownVersion;
+  private final Object fileKey;
+  private final Object walFileKey;
+  private @Nullable ConsistentRows cachedRows;
+  private long cachedDataVersion;
 
   private CatalogConnection(Path file, Connection connection, Schema schema) throws IOException {
     this.file = file;
     this.connection = connection;
     this.schema = schema;
-    this.identity = CatalogFile.identity(file);
-    this.walIdentity = CatalogFile.identity(CatalogFile.wal(file));
+    this.fileKey = CatalogFile.fileKey(file);
+    this.walFileKey = CatalogFile.fileKey(CatalogFile.walPath(file));
   }
 
   /**
-   * Opens an existing file, checks all of it and migrates it to the schema's version.
+   * Opens an existing file, runs a full integrity check and migrates it to the schema's version.
    *
-   * @throws DamagedCatalogException when the file is not a sound catalog
+   * @throws DamagedCatalogException if the file is not a valid catalog
    */
   static CatalogConnection open(Path file, Schema schema) throws SQLException, IOException {
     SQLiteConfig config = new SQLiteConfig();
@@ -52,53 +52,57 @@ final class CatalogConnection implements AutoCloseable {
     Connection connection = config.createConnection("jdbc:sqlite:" + CatalogFile.uri(file));
     try {
       try (Statement statement = connection.createStatement()) {
-        // SQLite must not run functions that somebody else put into the schema.
+        // Do not run functions that a third party may have added to the schema.
         statement.execute("PRAGMA trusted_schema = OFF");
         statement.execute("PRAGMA journal_mode = WAL");
-        // The catalog can be rebuilt, so the operating system may write it at any time.
+        // The catalog can be rebuilt, so commits need no fsync.
         statement.execute("PRAGMA synchronous = NORMAL");
-        statement.execute("PRAGMA journal_size_limit = " + WAL_KEPT_BYTES);
+        statement.execute("PRAGMA journal_size_limit = " + WAL_RETAINED_BYTES);
       }
-      String damage = text(connection, "PRAGMA integrity_check(1)");
-      if (!damage.equals("ok")) {
-        throw new DamagedCatalogException(damage);
+      String integrityResult = queryString(connection, "PRAGMA integrity_check(1)");
+      if (!integrityResult.equals("ok")) {
+        throw new DamagedCatalogException(integrityResult);
       }
       schema.migrate(connection);
       return new CatalogConnection(file, connection, schema);
     } catch (SQLException | IOException | RuntimeException e) {
       try {
         connection.close();
-      } catch (SQLException notClosed) {
-        e.addSuppressed(notClosed);
+      } catch (SQLException closeFailure) {
+        e.addSuppressed(closeFailure);
       }
       throw e;
     }
   }
 
-  /** Returns whether another connection has changed the file since the last projection. */
-  boolean isEdited() throws SQLException {
-    return shown != null && shownVersion != dataVersion();
-  }
-
-  /** Returns whether the path still leads to the files that this connection writes. */
-  boolean isInPlace() throws IOException {
-    return identity.equals(CatalogFile.identity(file))
-        && walIdentity.equals(CatalogFile.identity(CatalogFile.wal(file)));
+  /** Returns whether another connection has modified the file since the last update. */
+  boolean isModifiedExternally() throws SQLException {
+    return cachedRows != null && cachedDataVersion != dataVersion();
   }
 
   /**
-   * Makes the file show these rows. After an exception the file shows the same rows as before.
-   *
-   * @param walLimitBytes the maximum size of the WAL file before a projection; a reader that never
-   *     ends keeps SQLite from emptying it
-   * @return false when the WAL file is too large and cannot be emptied now
+   * Returns whether the database and WAL paths still refer to the files that this connection
+   * opened.
    */
-  boolean show(ConsistentRows rows, long walLimitBytes) throws SQLException, IOException {
-    if (rows.equals(shown) && !isEdited()) {
+  boolean refersToSameFiles() throws IOException {
+    return fileKey.equals(CatalogFile.fileKey(file))
+        && walFileKey.equals(CatalogFile.fileKey(CatalogFile.walPath(file)));
+  }
+
+  /**
+   * Atomically updates the tables to contain exactly the given rows. An exception leaves them
+   * unchanged.
+   *
+   * @param walLimitBytes the size above which the WAL must be truncated first; an open read
+   *     transaction prevents truncation
+   * @return false if nothing was written, because the WAL is too large and cannot be truncated now
+   */
+  boolean write(ConsistentRows rows, long walLimitBytes) throws SQLException, IOException {
+    if (rows.equals(cachedRows) && !isModifiedExternally()) {
       return true;
     }
-    if (CatalogFile.sizeBytes(CatalogFile.wal(file)) > walLimitBytes
-        && !text(connection, "PRAGMA wal_checkpoint(TRUNCATE)").equals("0")) {
+    if (CatalogFile.sizeBytes(CatalogFile.walPath(file)) > walLimitBytes
+        && !queryString(connection, "PRAGMA wal_checkpoint(TRUNCATE)").equals("0")) {
       return false;
     }
     long[] version = new long[1];
@@ -107,24 +111,24 @@ final class CatalogConnection implements AutoCloseable {
         () -> {
           version[0] = dataVersion();
           TableWriter writer = new TableWriter(connection);
-          if (shown != null && shownVersion == version[0]) {
-            writer.update(shown, rows);
+          if (cachedRows != null && cachedDataVersion == version[0]) {
+            writer.update(cachedRows, rows);
           } else {
             schema.verify(connection);
             writer.reconcile(rows);
           }
         });
-    shown = rows;
-    shownVersion = version[0];
+    cachedRows = rows;
+    cachedDataVersion = version[0];
     return true;
   }
 
-  /** Returns a number that changes when another connection has changed the file. */
+  /** Returns a value that changes whenever another connection modifies the file. */
   private long dataVersion() throws SQLException {
-    return Long.parseLong(text(connection, "PRAGMA data_version"));
+    return Long.parseLong(queryString(connection, "PRAGMA data_version"));
   }
 
-  private static String text(Connection connection, String sql) throws SQLException {
+  private static String queryString(Connection connection, String sql) throws SQLException {
     try (Statement statement = connection.createStatement();
         ResultSet result = statement.executeQuery(sql)) {
       return result.next() ? result.getString(1) : "";

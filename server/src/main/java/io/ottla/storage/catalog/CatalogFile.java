@@ -15,39 +15,36 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The files of a catalog on disk.
+ * File system operations on the files of a catalog.
  *
  * <pre>{@code
- * catalog.db              SQLite; readable by its owner only, as SQLite then makes the next two
- * catalog.db-wal, -shm    SQLite's, while somebody has it open
- * catalog.db.damaged-<n>  what once stood there, with its -wal and -shm; the newest few
+ * catalog.db              the database; owner-only permissions, which -wal and -shm inherit
+ * catalog.db-wal, -shm    created by SQLite while the database is open
+ * catalog.db.damaged-<n>  a quarantined catalog, with its -wal and -shm; the newest are kept
  * }</pre>
  *
- * This class uses only the names and attributes of these files. Opening and closing them without
- * SQLite would release the locks that SQLite holds.
+ * <p>This class accesses only the names and attributes of these files. Opening and closing one
+ * outside SQLite would release the locks that SQLite holds on it.
  */
 final class CatalogFile {
-  /** The number of damaged catalogs that are kept for inspection. */
-  private static final int DAMAGED_KEPT = 2;
+  /** The number of quarantined catalogs to keep for inspection. */
+  private static final int MAX_QUARANTINED = 2;
 
-  private static final List<String> COMPANIONS = List.of("", "-wal", "-shm");
+  private static final List<String> SUFFIXES = List.of("", "-wal", "-shm");
 
   private CatalogFile() {}
 
-  static Path wal(Path file) {
+  static Path walPath(Path file) {
     return file.resolveSibling(file.getFileName() + "-wal");
   }
 
-  /**
-   * Returns the file as a URI, which SQLite reads correctly even if the name has special
-   * characters.
-   */
+  /** Returns the path as a URI, so that SQLite handles special characters in it correctly. */
   static String uri(Path file) {
     return file.toAbsolutePath().toUri().toString();
   }
 
-  /** Returns whether the path is a regular file that SQLite might open. */
-  static boolean isReadable(Path file) {
+  /** Returns whether the path is a readable and writable regular file. */
+  static boolean isAccessible(Path file) {
     return Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)
         && Files.isReadable(file)
         && Files.isWritable(file);
@@ -56,7 +53,7 @@ final class CatalogFile {
   /**
    * Creates an empty file if the path does not exist.
    *
-   * @throws DamagedCatalogException when the path is not a regular file
+   * @throws DamagedCatalogException if the path exists, but is not a regular file
    */
   static void createIfMissing(Path file) throws IOException, DamagedCatalogException {
     if (!Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
@@ -69,15 +66,15 @@ final class CatalogFile {
         Files.createFile(file);
       }
     } else if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
-      throw new DamagedCatalogException("it is not a file");
+      throw new DamagedCatalogException("not a regular file");
     }
   }
 
   /**
-   * Returns an identity that is equal for the same file, even under another name, and changes when
-   * the file is replaced.
+   * Returns a key that identifies the file. It is stable across renames, and changes when the file
+   * is replaced.
    */
-  static Object identity(Path file) throws IOException {
+  static Object fileKey(Path file) throws IOException {
     if (!Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
       return "missing";
     }
@@ -86,48 +83,51 @@ final class CatalogFile {
     return key == null ? "present" : key;
   }
 
-  /** Returns the size of the file; 0 if it is missing. */
+  /** Returns the size of the file, or 0 if it does not exist. */
   static long sizeBytes(Path file) throws IOException {
     return Files.exists(file) ? Files.size(file) : 0;
   }
 
   /**
-   * Moves the file and its companions away. Deletes older damaged catalogs.
+   * Quarantines the database with its {@code -wal} and {@code -shm} files, and deletes the oldest
+   * quarantined catalogs.
    *
-   * @return the new path of the file
+   * @return the new path of the database
    */
-  static Path setAside(Path file) throws IOException {
-    List<Integer> earlier = damaged(file);
-    int number = earlier.isEmpty() ? 1 : earlier.getLast() + 1;
-    Path aside = asideOf(file, number);
-    for (String companion : COMPANIONS) {
-      Path from = file.resolveSibling(file.getFileName() + companion);
-      if (Files.exists(from, LinkOption.NOFOLLOW_LINKS)) {
+  static Path quarantine(Path file) throws IOException {
+    List<Integer> existingNumbers = quarantinedNumbers(file);
+    int number = existingNumbers.isEmpty() ? 1 : existingNumbers.getLast() + 1;
+    Path target = quarantinePath(file, number);
+    for (String suffix : SUFFIXES) {
+      Path source = file.resolveSibling(file.getFileName() + suffix);
+      if (Files.exists(source, LinkOption.NOFOLLOW_LINKS)) {
         Files.move(
-            from,
-            aside.resolveSibling(aside.getFileName() + companion),
+            source,
+            target.resolveSibling(target.getFileName() + suffix),
             StandardCopyOption.ATOMIC_MOVE);
       }
     }
-    for (int old : earlier.subList(0, Math.max(0, earlier.size() + 1 - DAMAGED_KEPT))) {
-      for (String companion : COMPANIONS) {
+    for (int oldNumber :
+        existingNumbers.subList(0, Math.max(0, existingNumbers.size() + 1 - MAX_QUARANTINED))) {
+      for (String suffix : SUFFIXES) {
         deleteIfPossible(
-            asideOf(file, old).resolveSibling(asideOf(file, old).getFileName() + companion));
+            quarantinePath(file, oldNumber)
+                .resolveSibling(quarantinePath(file, oldNumber).getFileName() + suffix));
       }
     }
-    return aside;
+    return target;
   }
 
-  private static Path asideOf(Path file, int number) {
+  private static Path quarantinePath(Path file, int number) {
     return file.resolveSibling(file.getFileName() + ".damaged-" + number);
   }
 
-  private static List<Integer> damaged(Path file) throws IOException {
-    Pattern name =
+  private static List<Integer> quarantinedNumbers(Path file) throws IOException {
+    Pattern namePattern =
         Pattern.compile(Pattern.quote(file.getFileName() + ".damaged-") + "([0-9]{1,8})");
     try (Stream<Path> siblings = Files.list(file.toAbsolutePath().getParent())) {
       return siblings
-          .map(path -> name.matcher(path.getFileName().toString()))
+          .map(path -> namePattern.matcher(path.getFileName().toString()))
           .filter(Matcher::matches)
           .map(matcher -> Integer.parseInt(matcher.group(1)))
           .sorted(Comparator.naturalOrder())
@@ -136,8 +136,8 @@ final class CatalogFile {
   }
 
   /**
-   * Deletes a file or an empty directory. A directory with content stays, since somebody else put
-   * it there.
+   * Deletes a file or an empty directory. A non-empty directory is kept, because the server did not
+   * create its content.
    */
   private static void deleteIfPossible(Path path) throws IOException {
     try {

@@ -3,12 +3,16 @@ package io.ottla.storage.catalog;
 import java.util.List;
 
 /**
- * All rows that a catalog must show. Immutable.
+ * All rows that a catalog should contain. Immutable.
  *
- * <p>The parts of a snapshot may have changed while it was put together. So a row without its
- * parent is left out, and a leader that is not a known broker is shown as none. A commit without
- * its group row gets a group row without an owner. Of two rows with the same key, the later one
- * counts. Otherwise the order does not matter.
+ * <p>A snapshot is not collected atomically, so inconsistencies are resolved when it is written:
+ *
+ * <ul>
+ *   <li>A row whose parent is missing is dropped.
+ *   <li>A partition whose leader is not a known broker is written without a leader.
+ *   <li>An offset commit without a group row gets a group row without a member.
+ *   <li>If two rows have the same key, the later one wins. Otherwise, order is irrelevant.
+ * </ul>
  */
 public record CatalogSnapshot(
     List<ClusterRow> clusters,

@@ -5,9 +5,9 @@ import java.util.UUID;
 /**
  * A row of {@code clusters}. Immutable.
  *
- * @param partitions the number for topics that do not specify one
- * @param retentionHours -1 = for ever; the column is called {@code retention_policies}, as in the
- *     request
+ * @param partitions the default partition count for topics
+ * @param retentionHours the default retention, or -1 for unlimited. Stored in the column {@code
+ *     retention_policies}, which is named after the request field
  */
 public record ClusterRow(
     UUID id,

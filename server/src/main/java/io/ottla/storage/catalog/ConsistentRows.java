@@ -12,8 +12,8 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * The rows of a snapshot by key, adapted to the tables' constraints as {@link CatalogSnapshot}
- * describes. Immutable by convention: nobody changes the maps.
+ * The rows of a snapshot, indexed by key and adjusted to satisfy the table constraints, as
+ * described in {@link CatalogSnapshot}. Effectively immutable: callers must not modify the maps.
  */
 record ConsistentRows(
     Map<UUID, ClusterRow> clusters,
@@ -28,66 +28,71 @@ record ConsistentRows(
   /** The key of a row of {@code partitions}. */
   record PartitionKey(UUID topicId, int partitionNumber) {}
 
-  /** The key of a row of {@code consumer_groups} and of its commit. */
+  /** The key of a row of {@code consumer_groups} and of the corresponding offset commit. */
   record GroupKey(String groupName, UUID topicId, int partitionNumber) {}
 
   private record TopicName(UUID clusterId, String name) {}
 
   static ConsistentRows of(CatalogSnapshot snapshot) {
     Map<UUID, ClusterRow> clusters =
-        distinct(byKey(snapshot.clusters(), ClusterRow::id, row -> true), ClusterRow::name);
+        distinctByName(
+            indexByKey(snapshot.clusters(), ClusterRow::id, row -> true), ClusterRow::name);
     Map<Integer, BrokerRow> brokers =
-        byKey(snapshot.brokers(), BrokerRow::id, row -> clusters.containsKey(row.clusterId()));
+        indexByKey(snapshot.brokers(), BrokerRow::id, row -> clusters.containsKey(row.clusterId()));
     Map<UUID, TopicRow> topics =
-        distinct(
-            byKey(snapshot.topics(), TopicRow::id, row -> clusters.containsKey(row.clusterId())),
+        distinctByName(
+            indexByKey(
+                snapshot.topics(), TopicRow::id, row -> clusters.containsKey(row.clusterId())),
             row -> new TopicName(row.clusterId(), row.name()));
     Map<PartitionKey, PartitionRow> partitions =
-        byKey(
+        indexByKey(
             snapshot.partitions(),
             row -> new PartitionKey(row.topicId(), row.partitionNumber()),
             row -> topics.containsKey(row.topicId()));
     partitions.replaceAll((key, row) -> withKnownLeader(row, brokers));
     Map<GroupKey, ConsumerGroupRow> groups =
-        byKey(
+        indexByKey(
             snapshot.consumerGroups(),
             row -> new GroupKey(row.groupName(), row.topicId(), row.partitionNumber()),
             row -> topics.containsKey(row.topicId()));
-    Map<GroupKey, OffsetCommitmentRow> commitments =
-        byKey(
+    Map<GroupKey, OffsetCommitmentRow> commits =
+        indexByKey(
             snapshot.offsetCommitments(),
             row -> new GroupKey(row.groupName(), row.topicId(), row.partitionNumber()),
             row -> topics.containsKey(row.topicId()));
-    commitments.forEach((key, row) -> groups.computeIfAbsent(key, missing -> ownerless(row)));
+    commits.forEach(
+        (key, row) -> groups.computeIfAbsent(key, missingKey -> unassignedGroupRow(row)));
     return new ConsistentRows(
         clusters,
         brokers,
         topics,
         partitions,
-        byKey(snapshot.producers(), ProducerRow::id, row -> clusters.containsKey(row.clusterId())),
-        byKey(snapshot.consumers(), ConsumerRow::id, row -> clusters.containsKey(row.clusterId())),
+        indexByKey(
+            snapshot.producers(), ProducerRow::id, row -> clusters.containsKey(row.clusterId())),
+        indexByKey(
+            snapshot.consumers(), ConsumerRow::id, row -> clusters.containsKey(row.clusterId())),
         groups,
-        commitments);
+        commits);
   }
 
-  private static <K, R> Map<K, R> byKey(
-      Collection<R> rows, Function<R, K> key, Predicate<R> hasParent) {
-    Map<K, R> byKey = LinkedHashMap.newLinkedHashMap(rows.size());
+  private static <K, R> Map<K, R> indexByKey(
+      Collection<R> rows, Function<R, K> keyOf, Predicate<R> hasParent) {
+    Map<K, R> rowsByKey = LinkedHashMap.newLinkedHashMap(rows.size());
     for (R row : rows) {
       if (hasParent.test(row)) {
-        byKey.put(key.apply(row), row);
+        rowsByKey.put(keyOf.apply(row), row);
       }
     }
-    return byKey;
+    return rowsByKey;
   }
 
-  /** Keeps only the last row of each name. */
-  private static <K, R> Map<K, R> distinct(Map<K, R> rows, Function<R, Object> name) {
-    Map<Object, K> lastOfName = HashMap.newHashMap(rows.size());
-    rows.forEach((key, row) -> lastOfName.put(name.apply(row), key));
-    if (lastOfName.size() < rows.size()) {
+  /** Removes all but the last row for each name, in place. */
+  private static <K, R> Map<K, R> distinctByName(Map<K, R> rows, Function<R, Object> nameOf) {
+    Map<Object, K> lastKeyByName = HashMap.newHashMap(rows.size());
+    rows.forEach((key, row) -> lastKeyByName.put(nameOf.apply(row), key));
+    if (lastKeyByName.size() < rows.size()) {
       rows.entrySet()
-          .removeIf(row -> !lastOfName.get(name.apply(row.getValue())).equals(row.getKey()));
+          .removeIf(row -> !lastKeyByName.get(nameOf.apply(row.getValue())).equals(row.getKey()));
     }
     return rows;
   }
@@ -104,7 +109,7 @@ record ConsistentRows(
         row.createdAtMs());
   }
 
-  private static ConsumerGroupRow ownerless(OffsetCommitmentRow commit) {
+  private static ConsumerGroupRow unassignedGroupRow(OffsetCommitmentRow commit) {
     return new ConsumerGroupRow(
         commit.groupName(),
         Optional.empty(),

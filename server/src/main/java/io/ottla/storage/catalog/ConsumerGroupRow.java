@@ -5,12 +5,11 @@ import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
- * A row of {@code consumer_groups}: one partition as one group consumes it. Immutable.
+ * A row of {@code consumer_groups}: the state of one group for one partition. Immutable.
  *
- * @param memberId the partition's owner; empty while there is none
- * @param offset the group's committed offset, which is the next one to read; empty before the first
- *     commit
- * @param createdAtMs the time at which the group began with this partition
+ * @param memberId the member to which the partition is assigned, or empty if it is unassigned
+ * @param offset the committed offset (the next one to read), or empty before the first commit
+ * @param createdAtMs the time at which the group started consuming the partition
  */
 public record ConsumerGroupRow(
     String groupName,

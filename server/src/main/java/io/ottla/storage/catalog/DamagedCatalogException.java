@@ -3,13 +3,13 @@ package io.ottla.storage.catalog;
 import java.sql.SQLException;
 
 /**
- * Signals that the file cannot be a catalog of this program. The file is then moved away, and a new
- * catalog is created.
+ * Thrown when a file is not a catalog that this version can use. The file is then quarantined and
+ * replaced with a new catalog.
  */
 final class DamagedCatalogException extends SQLException {
   private static final long serialVersionUID = 1L;
 
-  DamagedCatalogException(String fact) {
-    super(fact);
+  DamagedCatalogException(String message) {
+    super(message);
   }
 }

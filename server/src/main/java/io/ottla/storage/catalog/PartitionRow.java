@@ -7,8 +7,8 @@ import java.util.UUID;
 /**
  * A row of {@code partitions}. Immutable.
  *
- * @param leaderBrokerId empty while there is no leader
- * @param replicas the ids of the brokers that hold a copy; a JSON array in SQL
+ * @param leaderBrokerId the id of the leader, or empty if there is none
+ * @param replicas the ids of the brokers that host a replica; stored as a JSON array
  */
 public record PartitionRow(
     UUID topicId,

@@ -15,46 +15,48 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The tables of a catalog and the steps that create them in an older file. Immutable.
+ * The catalog schema, defined by a sequence of SQL migrations. Immutable.
  *
- * <p>Version n is the result of the first n steps on an empty file. The file's {@code PRAGMA
- * user_version} is its version. A released step never changes: a new version is a new step.
+ * <p>Version n is the result of applying the first n migrations to an empty database. A file stores
+ * its version in {@code PRAGMA user_version}. Never edit a released migration; add a new one
+ * instead.
  */
 final class Schema {
-  /** The number that marks a SQLite file as a catalog: "Ottl". */
+  /** The SQLite application id that identifies a catalog: "Ottl" in ASCII. */
   private static final int APPLICATION_ID = 0x4f74746c;
 
-  private static final Schema CURRENT = new Schema(released());
+  private static final Schema CURRENT = new Schema(loadMigrations());
 
-  private final List<String> steps;
-  private final List<String> expected;
+  private final List<String> migrations;
+  private final List<String> expectedDefinitions;
 
-  /** Creates the schema that results from these steps, in their order. */
-  Schema(List<String> steps) {
-    this.steps = List.copyOf(steps);
-    try (Connection empty = DriverManager.getConnection("jdbc:sqlite::memory:")) {
-      migrate(empty);
-      this.expected = describe(empty);
+  /** Creates the schema that results from applying the migrations in order. */
+  Schema(List<String> migrations) {
+    this.migrations = List.copyOf(migrations);
+    try (Connection inMemory = DriverManager.getConnection("jdbc:sqlite::memory:")) {
+      migrate(inMemory);
+      this.expectedDefinitions = readDefinitions(inMemory);
     } catch (SQLException e) {
-      throw new IllegalStateException("the catalog's schema does not work", e);
+      throw new IllegalStateException(
+          "failed to apply the catalog migrations to an empty database", e);
     }
   }
 
-  /** The schema of this version of the program. */
+  /** Returns the schema used by this build. */
   static Schema current() {
     return CURRENT;
   }
 
-  /** Returns the steps that are part of the program. */
-  static List<String> released() {
-    List<String> steps = new ArrayList<>();
+  /** Loads the migration scripts from the classpath, in version order. */
+  static List<String> loadMigrations() {
+    List<String> migrations = new ArrayList<>();
     for (int version = 1; ; version++) {
-      String name = String.format(Locale.ROOT, "/schema/%03d.sql", version);
-      try (InputStream in = Schema.class.getResourceAsStream(name)) {
+      String resource = String.format(Locale.ROOT, "/schema/%03d.sql", version);
+      try (InputStream in = Schema.class.getResourceAsStream(resource)) {
         if (in == null) {
-          return steps;
+          return migrations;
         }
-        steps.add(new String(in.readAllBytes(), UTF_8));
+        migrations.add(new String(in.readAllBytes(), UTF_8));
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
@@ -62,63 +64,68 @@ final class Schema {
   }
 
   /**
-   * Migrates an empty or older file to this version, each step in its own transaction.
+   * Migrates an empty or older database to this version. Each migration runs in its own
+   * transaction.
    *
-   * @throws DamagedCatalogException when the file is not a catalog, or has a newer version
+   * @throws DamagedCatalogException if the file is not a catalog, or has a newer version
    */
   void migrate(Connection connection) throws SQLException {
-    long version = number(connection, "PRAGMA user_version");
-    if (version == 0 && number(connection, "SELECT count(*) FROM sqlite_master") > 0) {
-      throw new DamagedCatalogException("it is another program's file");
+    long version = queryLong(connection, "PRAGMA user_version");
+    if (version == 0 && queryLong(connection, "SELECT count(*) FROM sqlite_master") > 0) {
+      throw new DamagedCatalogException("the database belongs to another application");
     }
-    if (version > 0 && number(connection, "PRAGMA application_id") != APPLICATION_ID) {
-      throw new DamagedCatalogException("it is another program's file");
+    if (version > 0 && queryLong(connection, "PRAGMA application_id") != APPLICATION_ID) {
+      throw new DamagedCatalogException("the database belongs to another application");
     }
-    if (version < 0 || version > steps.size()) {
+    if (version < 0 || version > migrations.size()) {
       throw new DamagedCatalogException(
-          "its version is " + version + ", newer than " + steps.size());
+          "unsupported schema version "
+              + version
+              + "; the latest supported version is "
+              + migrations.size());
     }
-    for (int next = (int) version + 1; next <= steps.size(); next++) {
-      String step = steps.get(next - 1);
+    for (int nextVersion = (int) version + 1; nextVersion <= migrations.size(); nextVersion++) {
+      String migration = migrations.get(nextVersion - 1);
       Transaction.run(
           connection,
           () -> {
             try (Statement statement = connection.createStatement()) {
-              statement.executeUpdate(step);
+              statement.executeUpdate(migration);
             }
           },
           "PRAGMA application_id = " + APPLICATION_ID,
-          "PRAGMA user_version = " + next);
+          "PRAGMA user_version = " + nextVersion);
     }
   }
 
   /**
-   * Checks that the tables are exactly those of this version. Additional tables and views of other
-   * people are ignored.
+   * Checks that the table definitions match this version exactly. Tables and views added by users
+   * are ignored.
    *
-   * @throws DamagedCatalogException when the tables differ
+   * @throws DamagedCatalogException if the definitions differ
    */
   void verify(Connection connection) throws SQLException {
-    if (!describe(connection).equals(expected)) {
-      throw new DamagedCatalogException("its tables are not those of version " + steps.size());
+    if (!readDefinitions(connection).equals(expectedDefinitions)) {
+      throw new DamagedCatalogException(
+          "the tables do not match schema version " + migrations.size());
     }
   }
 
-  private static List<String> describe(Connection connection) throws SQLException {
-    List<String> description = new ArrayList<>();
-    description.add("version " + number(connection, "PRAGMA user_version"));
-    StringBuilder names = new StringBuilder();
+  private static List<String> readDefinitions(Connection connection) throws SQLException {
+    List<String> definitions = new ArrayList<>();
+    definitions.add("version " + queryLong(connection, "PRAGMA user_version"));
+    StringBuilder tableNames = new StringBuilder();
     for (Table<?, ?> table : Tables.ALL) {
-      names.append(names.isEmpty() ? "'" : ",'").append(table.name()).append('\'');
+      tableNames.append(tableNames.isEmpty() ? "'" : ",'").append(table.name()).append('\'');
     }
     try (Statement statement = connection.createStatement();
         ResultSet objects =
             statement.executeQuery(
                 "SELECT type, name, tbl_name, sql FROM sqlite_master WHERE lower(tbl_name) IN ("
-                    + names
+                    + tableNames
                     + ") ORDER BY type, name")) {
       while (objects.next()) {
-        description.add(
+        definitions.add(
             String.join(
                 " | ",
                 objects.getString(1),
@@ -127,10 +134,10 @@ final class Schema {
                 String.valueOf(objects.getString(4))));
       }
     }
-    return description;
+    return definitions;
   }
 
-  private static long number(Connection connection, String sql) throws SQLException {
+  private static long queryLong(Connection connection, String sql) throws SQLException {
     try (Statement statement = connection.createStatement();
         ResultSet result = statement.executeQuery(sql)) {
       return result.next() ? result.getLong(1) : 0;

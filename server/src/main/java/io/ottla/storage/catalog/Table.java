@@ -8,62 +8,61 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The SQL statements and functions that write one kind of row to its table and read it back.
- * Immutable.
+ * Maps one row type to its table, with the SQL statements that read and write it. Immutable.
  *
- * @param keyWidth the number of values, from the first, that form the row's key
- * @param select returns the SQLite rowid and then the values, in order, of every row
- * @param upsert takes the values as ?1, ?2, …; an existing row with the same key keeps its id
- * @param delete takes the key's values
- * @param rows returns the rows of this table by key
- * @param values returns a row's values as SQLite returns them: {@code Long}, {@code Double}, {@code
- *     String} or null
+ * @param keyColumnCount the number of leading values that form the key
+ * @param selectSql selects the SQLite rowid of every row, followed by its values in order
+ * @param upsertSql binds the values as ?1, ?2, …; an existing row with the same key keeps its id
+ * @param deleteSql binds the key values
+ * @param rows extracts the rows of this table, indexed by key
+ * @param values converts a row to the types that SQLite returns: {@code Long}, {@code Double},
+ *     {@code String} or null
  */
 record Table<K, R>(
     String name,
-    int keyWidth,
-    String select,
-    String upsert,
-    String delete,
+    int keyColumnCount,
+    String selectSql,
+    String upsertSql,
+    String deleteSql,
     Function<ConsistentRows, Map<K, R>> rows,
     Function<R, List<@Nullable Object>> values) {
 
-  /** Creates a table whose columns are exactly the values. */
+  /** Generates the statements for a table whose columns map one-to-one to the row's values. */
   static <K, R> Table<K, R> of(
       String name,
-      List<String> key,
-      List<String> others,
+      List<String> keyColumns,
+      List<String> valueColumns,
       Function<ConsistentRows, Map<K, R>> rows,
       Function<R, List<@Nullable Object>> values) {
-    String keys = String.join(", ", key);
-    String columns = keys + ", " + String.join(", ", others);
-    String places =
-        IntStream.rangeClosed(1, key.size() + others.size())
-            .mapToObj(place -> "?" + place)
+    String keys = String.join(", ", keyColumns);
+    String columns = keys + ", " + String.join(", ", valueColumns);
+    String placeholders =
+        IntStream.rangeClosed(1, keyColumns.size() + valueColumns.size())
+            .mapToObj(index -> "?" + index)
             .collect(Collectors.joining(", "));
     String updates =
-        others.stream()
+        valueColumns.stream()
             .map(column -> column + " = excluded." + column)
             .collect(Collectors.joining(", "));
-    String matches =
-        IntStream.range(0, key.size())
-            .mapToObj(i -> key.get(i) + " = ?" + (i + 1))
+    String keyCondition =
+        IntStream.range(0, keyColumns.size())
+            .mapToObj(i -> keyColumns.get(i) + " = ?" + (i + 1))
             .collect(Collectors.joining(" AND "));
     return new Table<>(
         name,
-        key.size(),
+        keyColumns.size(),
         "SELECT rowid, " + columns + " FROM " + name,
         "INSERT INTO "
             + name
             + " ("
             + columns
             + ") VALUES ("
-            + places
+            + placeholders
             + ") ON CONFLICT ("
             + keys
             + ") DO UPDATE SET "
             + updates,
-        "DELETE FROM " + name + " WHERE " + matches,
+        "DELETE FROM " + name + " WHERE " + keyCondition,
         rows,
         values);
   }

@@ -13,8 +13,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the tables show given rows, and writes only the differences. Used inside a transaction; has
- * one owner at a time.
+ * Updates the catalog tables to match the desired rows, writing only the differences. Must be used
+ * inside a transaction. Not thread-safe.
  */
 final class TableWriter {
   private final Connection connection;
@@ -23,56 +23,53 @@ final class TableWriter {
     this.connection = connection;
   }
 
-  /**
-   * Updates tables that certainly show the rows of {@code shown}. Writes only the difference,
-   * without reading the tables.
-   */
-  void update(ConsistentRows shown, ConsistentRows wanted) throws SQLException {
+  /** Updates tables that are known to contain {@code current}, without reading them. */
+  void update(ConsistentRows current, ConsistentRows desired) throws SQLException {
     for (Table<?, ?> table : Tables.ALL.reversed()) {
-      deleteRemoved(table, shown, wanted);
+      deleteRemoved(table, current, desired);
     }
     for (Table<?, ?> table : Tables.ALL) {
-      upsertChanged(table, shown, wanted);
+      upsertChanged(table, current, desired);
     }
   }
 
-  /** Updates tables whose content is unknown. Reads them and writes the differences. */
-  void reconcile(ConsistentRows wanted) throws SQLException {
-    List<List<List<@Nullable Object>>> missing = new ArrayList<>();
+  /** Updates tables whose content is unknown, by reading them and writing the differences. */
+  void reconcile(ConsistentRows desired) throws SQLException {
+    List<List<List<@Nullable Object>>> upsertsByTable = new ArrayList<>();
     for (Table<?, ?> table : Tables.ALL) {
-      missing.add(deleteUnwanted(table, wanted));
+      upsertsByTable.add(deleteObsolete(table, desired));
     }
-    for (int i = 0; i < missing.size(); i++) {
-      upsert(Tables.ALL.get(i), missing.get(i));
+    for (int i = 0; i < upsertsByTable.size(); i++) {
+      upsert(Tables.ALL.get(i), upsertsByTable.get(i));
     }
   }
 
-  private <K, R> void deleteRemoved(Table<K, R> table, ConsistentRows shown, ConsistentRows wanted)
-      throws SQLException {
-    Map<K, R> after = table.rows().apply(wanted);
+  private <K, R> void deleteRemoved(
+      Table<K, R> table, ConsistentRows current, ConsistentRows desired) throws SQLException {
+    Map<K, R> desiredRows = table.rows().apply(desired);
     List<List<@Nullable Object>> keys = new ArrayList<>();
     table
         .rows()
-        .apply(shown)
+        .apply(current)
         .forEach(
             (key, row) -> {
-              if (!after.containsKey(key)) {
-                keys.add(table.values().apply(row).subList(0, table.keyWidth()));
+              if (!desiredRows.containsKey(key)) {
+                keys.add(table.values().apply(row).subList(0, table.keyColumnCount()));
               }
             });
-    execute(table.delete(), keys);
+    execute(table.deleteSql(), keys);
   }
 
-  private <K, R> void upsertChanged(Table<K, R> table, ConsistentRows shown, ConsistentRows wanted)
-      throws SQLException {
-    Map<K, R> before = table.rows().apply(shown);
+  private <K, R> void upsertChanged(
+      Table<K, R> table, ConsistentRows current, ConsistentRows desired) throws SQLException {
+    Map<K, R> currentRows = table.rows().apply(current);
     List<List<@Nullable Object>> changed = new ArrayList<>();
     table
         .rows()
-        .apply(wanted)
+        .apply(desired)
         .forEach(
             (key, row) -> {
-              if (!row.equals(before.get(key))) {
+              if (!row.equals(currentRows.get(key))) {
                 changed.add(table.values().apply(row));
               }
             });
@@ -80,40 +77,41 @@ final class TableWriter {
   }
 
   /**
-   * Deletes the table's unwanted rows. Returns the values of the rows that must be written, since
-   * they are missing or different.
+   * Deletes the rows that are not in {@code desired}.
+   *
+   * @return the values of the rows that must be upserted, because they are missing or differ
    */
-  private <K, R> List<List<@Nullable Object>> deleteUnwanted(
-      Table<K, R> table, ConsistentRows wanted) throws SQLException {
+  private <K, R> List<List<@Nullable Object>> deleteObsolete(
+      Table<K, R> table, ConsistentRows desired) throws SQLException {
     Map<List<@Nullable Object>, List<@Nullable Object>> toWrite = new HashMap<>();
-    Map<K, R> rows = table.rows().apply(wanted);
+    Map<K, R> rows = table.rows().apply(desired);
     for (R row : rows.values()) {
       List<@Nullable Object> values = table.values().apply(row);
-      toWrite.put(values.subList(0, table.keyWidth()), values);
+      toWrite.put(values.subList(0, table.keyColumnCount()), values);
     }
-    List<List<@Nullable Object>> unwanted = new ArrayList<>();
+    List<List<@Nullable Object>> obsoleteRowIds = new ArrayList<>();
     try (Statement statement = connection.createStatement();
-        ResultSet found = statement.executeQuery(table.select())) {
-      int columns = found.getMetaData().getColumnCount();
-      while (found.next()) {
+        ResultSet resultSet = statement.executeQuery(table.selectSql())) {
+      int columns = resultSet.getMetaData().getColumnCount();
+      while (resultSet.next()) {
         List<@Nullable Object> values = new ArrayList<>(columns);
         for (int column = 2; column <= columns; column++) {
-          values.add(Tables.sqlValue(found.getObject(column)));
+          values.add(Tables.toSqlValue(resultSet.getObject(column)));
         }
-        List<@Nullable Object> key = values.subList(0, table.keyWidth());
+        List<@Nullable Object> key = values.subList(0, table.keyColumnCount());
         if (!toWrite.containsKey(key)) {
-          unwanted.add(Collections.singletonList(found.getLong(1)));
+          obsoleteRowIds.add(Collections.singletonList(resultSet.getLong(1)));
         } else if (values.equals(toWrite.get(key))) {
           toWrite.remove(key);
         }
       }
     }
-    execute("DELETE FROM " + table.name() + " WHERE rowid = ?1", unwanted);
+    execute("DELETE FROM " + table.name() + " WHERE rowid = ?1", obsoleteRowIds);
     return List.copyOf(toWrite.values());
   }
 
   private void upsert(Table<?, ?> table, List<List<@Nullable Object>> rows) throws SQLException {
-    execute(table.upsert(), rows);
+    execute(table.upsertSql(), rows);
   }
 
   private void execute(String sql, List<List<@Nullable Object>> rows) throws SQLException {

@@ -15,9 +15,9 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The eight tables, with the column of each value of a row. */
+/** The row-to-column mappings of the eight catalog tables. */
 final class Tables {
-  private static final DateTimeFormatter TIME =
+  private static final DateTimeFormatter TIMESTAMP_FORMAT =
       DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSS'Z'", Locale.ROOT)
           .withZone(ZoneOffset.UTC);
 
@@ -43,7 +43,7 @@ final class Tables {
                   row.logDirectory(),
                   row.partitions(),
                   row.retentionHours(),
-                  time(row.createdAtMs())));
+                  formatTime(row.createdAtMs())));
 
   private static final Table<Integer, BrokerRow> BROKERS =
       Table.of(
@@ -59,7 +59,7 @@ final class Tables {
                   row.port(),
                   row.state(),
                   row.directory(),
-                  time(row.createdAtMs())));
+                  formatTime(row.createdAtMs())));
 
   private static final Table<UUID, TopicRow> TOPICS =
       Table.of(
@@ -91,7 +91,7 @@ final class Tables {
                   row.compression(),
                   row.cleanupPolicy(),
                   row.maxRecordBytes(),
-                  time(row.createdAtMs())));
+                  formatTime(row.createdAtMs())));
 
   private static final Table<PartitionKey, PartitionRow> PARTITIONS =
       Table.of(
@@ -107,7 +107,7 @@ final class Tables {
                   row.replicas().stream()
                       .map(String::valueOf)
                       .collect(Collectors.joining(",", "[", "]")),
-                  time(row.createdAtMs())));
+                  formatTime(row.createdAtMs())));
 
   private static final Table<Long, ProducerRow> PRODUCERS =
       Table.of(
@@ -115,7 +115,7 @@ final class Tables {
           List.of("id"),
           List.of("cluster_id", "name", "created_at"),
           ConsistentRows::producers,
-          row -> values(row.id(), row.clusterId(), row.name(), time(row.createdAtMs())));
+          row -> values(row.id(), row.clusterId(), row.name(), formatTime(row.createdAtMs())));
 
   private static final Table<Long, ConsumerRow> CONSUMERS =
       Table.of(
@@ -123,7 +123,7 @@ final class Tables {
           List.of("id"),
           List.of("cluster_id", "group_name", "created_at"),
           ConsistentRows::consumers,
-          row -> values(row.id(), row.clusterId(), row.groupName(), time(row.createdAtMs())));
+          row -> values(row.id(), row.clusterId(), row.groupName(), formatTime(row.createdAtMs())));
 
   private static final Table<GroupKey, ConsumerGroupRow> CONSUMER_GROUPS =
       Table.of(
@@ -138,15 +138,15 @@ final class Tables {
                   row.partitionNumber(),
                   row.memberId().orElse(null),
                   row.offset(),
-                  time(row.createdAtMs())));
+                  formatTime(row.createdAtMs())));
 
-  private static final String GROUP_ID =
+  private static final String GROUP_ID_SUBQUERY =
       "(SELECT id FROM consumer_groups"
           + " WHERE group_name = ?1 AND topic_id = ?2 AND partition_number = ?3)";
 
   /**
-   * The table of commits. Its key is that of the group row, which SQL knows by id. The left join
-   * also returns commits whose group row was deleted by somebody else, so that they can be deleted.
+   * The offset commits, keyed like the group row that they reference by id. The left join also
+   * returns commits whose group row was deleted externally, so that these orphans can be removed.
    */
   private static final Table<GroupKey, OffsetCommitmentRow> OFFSET_COMMITMENTS =
       new Table<>(
@@ -158,12 +158,12 @@ final class Tables {
           "INSERT INTO offset_commitments"
               + " (consumer_group_id, topic_id, partition_number, \"offset\", metadata, created_at)"
               + " VALUES ("
-              + GROUP_ID
+              + GROUP_ID_SUBQUERY
               + ", ?4, ?5, ?6, ?7, ?8) ON CONFLICT (consumer_group_id) DO UPDATE SET"
               + " topic_id = excluded.topic_id, partition_number = excluded.partition_number,"
               + " \"offset\" = excluded.\"offset\", metadata = excluded.metadata,"
               + " created_at = excluded.created_at",
-          "DELETE FROM offset_commitments WHERE consumer_group_id = " + GROUP_ID,
+          "DELETE FROM offset_commitments WHERE consumer_group_id = " + GROUP_ID_SUBQUERY,
           ConsistentRows::offsetCommitments,
           row ->
               values(
@@ -174,7 +174,7 @@ final class Tables {
                   row.partitionNumber(),
                   row.offset(),
                   row.metadata(),
-                  time(row.createdAtMs())));
+                  formatTime(row.createdAtMs())));
 
   /** All tables, parents before children. */
   static final List<Table<?, ?>> ALL =
@@ -190,17 +190,17 @@ final class Tables {
 
   private Tables() {}
 
-  private static String time(long epochMs) {
-    return TIME.format(Instant.ofEpochMilli(epochMs));
+  private static String formatTime(long epochMs) {
+    return TIMESTAMP_FORMAT.format(Instant.ofEpochMilli(epochMs));
   }
 
   private static List<@Nullable Object> values(@Nullable Object... values) {
     return Collections.unmodifiableList(
-        Arrays.asList(Arrays.stream(values).map(Tables::sqlValue).toArray()));
+        Arrays.asList(Arrays.stream(values).map(Tables::toSqlValue).toArray()));
   }
 
-  /** Returns the value as SQLite stores it: whole numbers have 64 bits. */
-  static @Nullable Object sqlValue(@Nullable Object value) {
+  /** Converts a value to the type that SQLite stores. All integers are widened to 64 bits. */
+  static @Nullable Object toSqlValue(@Nullable Object value) {
     return switch (value) {
       case null -> null;
       case Integer number -> number.longValue();

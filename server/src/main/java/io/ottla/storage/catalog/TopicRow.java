@@ -5,9 +5,9 @@ import java.util.UUID;
 /**
  * A row of {@code topics}. Immutable.
  *
- * @param retentionHours -1 = for ever; the column is called {@code retention_policies}, as in the
- *     request
- * @param retentionBytes -1 = without bound
+ * @param retentionHours the retention time, or -1 for unlimited. Stored in the column {@code
+ *     retention_policies}, which is named after the request field
+ * @param retentionBytes the size limit per partition, or -1 for unlimited
  */
 public record TopicRow(
     UUID id,

@@ -5,34 +5,35 @@ import java.sql.SQLException;
 import java.sql.Statement;
 
 /**
- * A write transaction. It takes the lock at once, so it waits for other writers before it reads or
- * writes anything.
+ * Runs SQLite write transactions. The write lock is acquired up front, so a transaction waits for
+ * other writers before it reads or writes anything.
  */
 final class Transaction {
   private Transaction() {}
 
-  /** The work inside a transaction. */
-  interface TransactionBody {
-    /** Runs the work. */
+  /** The code to run inside a transaction. */
+  interface Body {
     void run() throws SQLException;
   }
 
-  /** Runs the work and the further statements, either completely or not at all. */
-  static void run(Connection connection, TransactionBody work, String... further)
+  /**
+   * Runs the body and then the trailing statements in one transaction, rolling back on any failure.
+   */
+  static void run(Connection connection, Body body, String... trailingStatements)
       throws SQLException {
     try (Statement statement = connection.createStatement()) {
       statement.execute("BEGIN IMMEDIATE");
       try {
-        work.run();
-        for (String sql : further) {
+        body.run();
+        for (String sql : trailingStatements) {
           statement.execute(sql);
         }
         statement.execute("COMMIT");
       } catch (SQLException | RuntimeException | Error e) {
         try {
           statement.execute("ROLLBACK");
-        } catch (SQLException alreadyRolledBack) {
-          e.addSuppressed(alreadyRolledBack);
+        } catch (SQLException rollbackFailure) {
+          e.addSuppressed(rollbackFailure);
         }
         throw e;
       }

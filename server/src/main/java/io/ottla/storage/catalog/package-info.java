@@ -1,6 +1,7 @@
 /**
- * The SQL view of a cluster's state: one SQLite file per broker. It is written with a delay, and
- * the system never reads it. One thread projects to it, the cluster's catalog writer.
+ * A SQL view of a cluster's state, stored in one SQLite file per broker. It is updated
+ * asynchronously, and the server never reads its state from it. The cluster's catalog writer is the
+ * only thread that updates it.
  */
 @NullMarked
 package io.ottla.storage.catalog;

@@ -3,12 +3,13 @@ package io.ottla.storage.log;
 import io.ottla.storage.record.Compression;
 
 /**
- * The order to {@link PartitionLog#compact} to rewrite a run of closed segments as one. Immutable.
+ * A request for {@link PartitionLog#compact} to rewrite consecutive closed segments as one.
+ * Immutable.
  *
- * @param firstBaseOffset the base offset of the first segment of the run
- * @param nextOffset the base offset of the first segment behind the run
- * @param compression of the new batches; it changes no record
- * @param kept the records that stay, from {@code firstBaseOffset} on
+ * @param firstBaseOffset the base offset of the first segment to rewrite
+ * @param nextOffset the base offset of the segment after the last one to rewrite
+ * @param compression the compression type of the new batches; does not affect record content
+ * @param retained the offsets to retain, relative to {@code firstBaseOffset}
  */
 public record Compaction(
-    long firstBaseOffset, long nextOffset, Compression compression, KeptOffsets kept) {}
+    long firstBaseOffset, long nextOffset, Compression compression, RetainedOffsets retained) {}

@@ -5,24 +5,25 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * A log at one moment, for a checkpoint. The apply thread makes it. The checkpoint thread uses it
- * while the log continues.
+ * A point-in-time view of a log, taken for a checkpoint. Created by the apply thread, and used by
+ * the checkpoint thread while appends continue.
  */
 public interface LogCapture {
-  /** The checkpoint to which {@link PartitionLog#restore} can return. */
+  /** Returns the captured state, which can be passed to {@link PartitionLog#restore}. */
   LogCheckpoint checkpoint();
 
-  /**
-   * Makes the files that the checkpoint names durable. After a failure the log must be restored.
-   */
-  void force() throws IOException;
+  /** Fsyncs the files that the checkpoint references. If this fails, the log must be restored. */
+  void flush() throws IOException;
 
-  /** The files that the checkpoint names, without indexes, since restoring rebuilds those. */
+  /**
+   * Returns the files that the checkpoint references. Indexes are excluded, because they can be
+   * rebuilt.
+   */
   List<LogFile> files();
 
   /**
-   * Removes the files that neither this checkpoint nor a later one names. The checkpoint must be
-   * durable.
+   * Deletes the files that neither this checkpoint nor any later one references. Call only after
+   * the checkpoint is durable.
    */
-  void removeDoomed() throws IOException;
+  void deleteObsoleteFiles() throws IOException;
 }

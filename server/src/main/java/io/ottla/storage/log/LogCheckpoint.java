@@ -14,23 +14,26 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The state of a log at one moment, sufficient to cut its files back to that state. Immutable.
+ * The state of a log at a point in time, sufficient to truncate its files back to that point.
+ * Immutable.
  *
  * <pre>{@code
- * byte version (2, or 3) | long startOffset | long endOffset
- * int segments, each: long baseOffset, sizeBytes, lastAppendTimeMs, maxTimestampMs, firstAppendTimeMs
- *                     | int compactions, from version 2 on
- * int epochs, each: int epoch | long startOffset
- * int transactions, each: long producerId, firstOffset, endOffset     only in version 3
+ * byte version (2 or 3) | long startOffset | long endOffset
+ * int segmentCount, each:     long baseOffset | long sizeBytes | long lastAppendTimeMs
+ *                             | long maxTimestampMs | long firstAppendTimeMs
+ *                             | int compactions
+ * int epochCount, each:       int epoch | long startOffset
+ * version 3 only:
+ * int transactionCount, each: long producerId | long firstOffset | long endOffset
  * }</pre>
  *
- * <p>These bytes carry no checksum: the checkpoint file around them does.
+ * <p>The encoding has no checksum, because the enclosing checkpoint file has one.
  *
- * @param startOffset the first offset that may be read
- * @param endOffset the offset that the next record gets
- * @param segments in the order of their offsets, at least one; the last one is the active one
- * @param epochs the leader epochs that appended the log's records, in order
- * @param transactions the open and the aborted ones; without any, version 2 is written
+ * @param startOffset the first readable offset
+ * @param endOffset the offset of the next record to be appended
+ * @param segments at least one segment, in offset order; the last is the active segment
+ * @param epochs the leader epochs of the log's records, in ascending order
+ * @param transactions the open and aborted transactions; if there are none, version 2 is written
  */
 public record LogCheckpoint(
     long startOffset,
@@ -39,7 +42,7 @@ public record LogCheckpoint(
     List<EpochStart> epochs,
     List<TransactionRange> transactions) {
   private static final int VERSION = 2;
-  private static final int WITH_TRANSACTIONS = 3;
+  private static final int VERSION_WITH_TRANSACTIONS = 3;
 
   public LogCheckpoint(
       long startOffset, long endOffset, List<SegmentSummary> segments, List<EpochStart> epochs) {
@@ -51,23 +54,24 @@ public record LogCheckpoint(
     epochs = List.copyOf(epochs);
     if (segments.isEmpty() || startOffset < 0 || endOffset < startOffset) {
       throw new IllegalArgumentException(
-          "no log is like this: startOffset=%d endOffset=%d segments=%d"
+          "invalid log checkpoint: startOffset=%d endOffset=%d segments=%d"
               .formatted(startOffset, endOffset, segments.size()));
     }
   }
 
-  /** Returns the state of a log without records whose first record gets this offset. */
+  /** Returns the checkpoint of an empty log that starts at the given offset. */
   public static LogCheckpoint emptyAt(long firstOffset) {
     SegmentSummary active = new SegmentSummary(firstOffset, 0, 0, 0, -1, 0);
     return new LogCheckpoint(firstOffset, firstOffset, List.of(active), List.of());
   }
 
   /**
-   * Returns whether a directory has a long enough file for each segment. Reads none of the files.
+   * Returns whether a directory contains the file of every segment, with at least the recorded
+   * size. Does not read the files.
    */
-  public boolean isIn(Disk disk, Path directory) throws IOException {
+  public boolean hasAllFilesIn(Disk disk, Path directory) throws IOException {
     for (SegmentSummary segment : segments) {
-      Path file = directory.resolve(SegmentNames.name(segment, SegmentNames.LOG));
+      Path file = directory.resolve(SegmentNames.fileName(segment, SegmentNames.LOG_SUFFIX));
       if (!disk.exists(file) || disk.sizeBytes(file) < segment.sizeBytes()) {
         return false;
       }
@@ -76,27 +80,33 @@ public record LogCheckpoint(
   }
 
   /**
-   * Gives the files of all records second names in another directory, from which the log can then
-   * be restored, too.
+   * Hard-links the closed segments into another directory and creates an empty active segment
+   * there, so that the log can be restored from either directory.
    *
-   * @return the files that this checkpoint names
-   * @throws IllegalStateException unless the active segment is empty
+   * @return the files that this checkpoint references
+   * @throws IllegalStateException if the active segment is not empty
    */
-  public List<LogFile> linkInto(Disk disk, Path directory, Path other) throws IOException {
+  public List<LogFile> linkInto(Disk disk, Path directory, Path targetDirectory)
+      throws IOException {
     if (segments.getLast().sizeBytes() > 0) {
-      throw new IllegalStateException("two logs must not share an active segment: " + directory);
+      throw new IllegalStateException(
+          "cannot hard-link a log whose active segment is not empty: " + directory);
     }
-    for (SegmentSummary closed : segments.subList(0, segments.size() - 1)) {
+    for (SegmentSummary segment : segments.subList(0, segments.size() - 1)) {
       for (String suffix :
-          List.of(SegmentNames.LOG, SegmentNames.OFFSET_INDEX, SegmentNames.TIME_INDEX)) {
-        String name = SegmentNames.name(closed, suffix);
-        if (suffix.equals(SegmentNames.LOG) || disk.exists(directory.resolve(name))) {
-          disk.link(directory.resolve(name), other.resolve(name));
+          List.of(
+              SegmentNames.LOG_SUFFIX,
+              SegmentNames.OFFSET_INDEX_SUFFIX,
+              SegmentNames.TIME_INDEX_SUFFIX)) {
+        String name = SegmentNames.fileName(segment, suffix);
+        if (suffix.equals(SegmentNames.LOG_SUFFIX) || disk.exists(directory.resolve(name))) {
+          disk.link(directory.resolve(name), targetDirectory.resolve(name));
         }
       }
     }
     disk.open(
-            other.resolve(SegmentNames.name(segments.getLast(), SegmentNames.LOG)),
+            targetDirectory.resolve(
+                SegmentNames.fileName(segments.getLast(), SegmentNames.LOG_SUFFIX)),
             Disk.OpenMode.CREATE)
         .close();
     return files();
@@ -107,12 +117,13 @@ public record LogCheckpoint(
         .map(
             segment ->
                 new LogFile(
-                    Path.of(SegmentNames.name(segment, SegmentNames.LOG)), segment.sizeBytes()))
+                    Path.of(SegmentNames.fileName(segment, SegmentNames.LOG_SUFFIX)),
+                    segment.sizeBytes()))
         .toList();
   }
 
   public void writeTo(DataOutput out) throws IOException {
-    out.writeByte(transactions.isEmpty() ? VERSION : WITH_TRANSACTIONS);
+    out.writeByte(transactions.isEmpty() ? VERSION : VERSION_WITH_TRANSACTIONS);
     out.writeLong(startOffset);
     out.writeLong(endOffset);
     out.writeInt(segments.size());
@@ -141,8 +152,8 @@ public record LogCheckpoint(
 
   public static LogCheckpoint readFrom(DataInput in) throws IOException {
     int version = in.readUnsignedByte();
-    if (version != VERSION && version != WITH_TRANSACTIONS) {
-      throw new IOException("log checkpoint of unknown version " + version);
+    if (version != VERSION && version != VERSION_WITH_TRANSACTIONS) {
+      throw new IOException("unsupported log checkpoint version " + version);
     }
     long startOffset = in.readLong();
     long endOffset = in.readLong();
@@ -157,7 +168,7 @@ public record LogCheckpoint(
       epochs.add(new EpochStart(in.readInt(), in.readLong()));
     }
     List<TransactionRange> transactions = new ArrayList<>();
-    for (int left = version == VERSION ? 0 : in.readInt(); left > 0; left--) {
+    for (int remaining = version == VERSION ? 0 : in.readInt(); remaining > 0; remaining--) {
       transactions.add(new TransactionRange(in.readLong(), in.readLong(), in.readLong()));
     }
     return new LogCheckpoint(startOffset, endOffset, segments, epochs, transactions);

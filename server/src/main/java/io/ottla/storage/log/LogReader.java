@@ -7,7 +7,7 @@ import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.ReadTarget;
 import io.ottla.storage.segment.Segment;
-import io.ottla.storage.segment.SegmentCheck;
+import io.ottla.storage.segment.SegmentChecker;
 import io.ottla.storage.segment.SegmentSizes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -16,7 +16,7 @@ import java.util.function.Predicate;
 
 /** Reads the batches of a partition's log. Thread-safe. */
 public final class LogReader {
-  private static final ByteBuffer NOTHING = ByteBuffer.allocate(0).asReadOnlyBuffer();
+  private static final ByteBuffer EMPTY_BUFFER = ByteBuffer.allocate(0).asReadOnlyBuffer();
 
   private final PartitionLog log;
 
@@ -25,118 +25,124 @@ public final class LogReader {
   }
 
   /**
-   * Reads whole batches, from the batch that holds {@code offset} on. Damage on the way is repaired
-   * first, if another replica has a copy.
+   * Reads complete batches, starting with the one that contains {@code offset}. Any corruption
+   * encountered is repaired first, which blocks while a copy is fetched from another replica.
    *
-   * @param maxBytes the most bytes to return, but at least one batch is returned
-   * @param target the memory for the batches; a repaired batch may come in other memory
-   * @throws ReadTarget.TargetFullException if the target has no memory for the read
-   * @throws CorruptBatchException if the batch is damaged and cannot be repaired; the message names
-   *     the file and the offset
+   * @param maxBytes the maximum number of bytes to return; the first batch is returned even if it
+   *     is larger
+   * @param target supplies the buffer to read into; a repaired batch may be returned in a different
+   *     buffer
+   * @throws ReadTarget.TargetFullException if the target cannot supply a large enough buffer
+   * @throws CorruptBatchException if the batch is corrupt and cannot be repaired; the message
+   *     includes the file and the offset
    */
   public ReadResult read(long offset, int maxBytes, ReadTarget target) throws IOException {
     while (true) {
-      long end = log.endOffset();
-      if (offset < log.startOffset() || offset > end) {
+      long endOffset = log.endOffset();
+      if (offset < log.startOffset() || offset > endOffset) {
         return outOfRange();
       }
-      if (offset == end) {
-        return new ReadResult.Batches(NOTHING, end);
+      if (offset == endOffset) {
+        return new ReadResult.Batches(EMPTY_BUFFER, endOffset);
       }
-      Segment segment = segmentOf(log.currentSegments(), offset);
+      Segment segment = floorSegment(log.currentSegments(), offset);
       if (offset < segment.baseOffset()) {
         return outOfRange();
       }
       try {
-        ByteBuffer batches = read(segment, offset, maxBytes, target);
-        end = log.endOffset();
-        return new ReadResult.Batches(published(batches, end), end);
+        ByteBuffer batches = readSegment(segment, offset, maxBytes, target);
+        endOffset = log.endOffset();
+        return new ReadResult.Batches(batchesBelow(batches, endOffset), endOffset);
       } catch (ReadTarget.TargetFullException e) {
         throw e;
       } catch (IOException e) {
         if (offset >= log.startOffset() && log.currentSegments().contains(segment)) {
-          throw e instanceof CorruptBatchException corrupt ? corrupt.forOffset(offset) : e;
+          throw e instanceof CorruptBatchException corrupt ? corrupt.withOffset(offset) : e;
         }
-        // The segment was trimmed or compacted meanwhile: look it up again.
+        // The segment was concurrently trimmed or compacted, so retry the lookup.
       }
     }
   }
 
   /**
-   * Reads like {@link #read}, but only up to the stable end, which is the result's end. Aborted
-   * batches have no records.
+   * Like {@link #read}, but stops at the last stable offset (LSO), and reports it as the end
+   * offset. Batches of aborted transactions are returned without their records.
    */
   public ReadResult readCommitted(long offset, int maxBytes, ReadTarget target) throws IOException {
-    long stable = log.stableOffset();
+    long lastStableOffset = log.lastStableOffset();
     boolean hasAborted = log.transactions().abortedCount() > 0;
-    Predicate<RecordBatch> isAborted = log.transactions().abortedBatches();
-    if (offset >= stable && offset <= log.endOffset()) {
-      return new ReadResult.Batches(NOTHING, stable);
+    Predicate<RecordBatch> isAborted = log.transactions().abortedBatchPredicate();
+    if (offset >= lastStableOffset && offset <= log.endOffset()) {
+      return new ReadResult.Batches(EMPTY_BUFFER, lastStableOffset);
     }
-    ReadResult read = read(offset, maxBytes, target);
-    if (!(read instanceof ReadResult.Batches(ByteBuffer all, long end))) {
-      return read;
+    ReadResult result = read(offset, maxBytes, target);
+    if (!(result instanceof ReadResult.Batches(ByteBuffer batches, long endOffset))) {
+      return result;
     }
-    ByteBuffer decided = end == stable ? all : published(all, stable);
+    ByteBuffer stableBatches =
+        endOffset == lastStableOffset ? batches : batchesBelow(batches, lastStableOffset);
     return new ReadResult.Batches(
-        hasAborted ? BatchPatch.blanked(decided, isAborted) : decided, stable);
+        hasAborted ? BatchPatch.stripRecords(stableBatches, isAborted) : stableBatches,
+        lastStableOffset);
   }
 
   /**
-   * Returns about the size of the batches from {@code offset} to the end, in bytes. The result may
-   * be some KiB too large. It is 0 for the end and for offsets outside of the log.
+   * Estimates the size of the batches from {@code offset} to the end of the log. May overestimate
+   * by a few KiB. Returns 0 if the offset is the end offset or out of range.
    */
   public long sizeBytesFrom(long offset) throws IOException {
-    List<Segment> current = log.currentSegments();
+    List<Segment> segments = log.currentSegments();
     if (offset < log.startOffset() || offset >= log.endOffset()) {
       return 0;
     }
-    Segment first = segmentOf(current, offset);
-    long total = new SegmentSizes(first).bytesFrom(offset);
-    for (int i = current.size() - 1; current.get(i) != first; i--) {
-      total += current.get(i).summary().sizeBytes();
+    Segment first = floorSegment(segments, offset);
+    long totalBytes = new SegmentSizes(first).estimateBytesFrom(offset);
+    for (int i = segments.size() - 1; segments.get(i) != first; i--) {
+      totalBytes += segments.get(i).summary().sizeBytes();
     }
-    return total;
+    return totalBytes;
   }
 
   private ReadResult.OutOfRange outOfRange() {
     return new ReadResult.OutOfRange(log.startOffset(), log.endOffset());
   }
 
-  private ByteBuffer read(Segment segment, long offset, int maxBytes, ReadTarget target)
+  private ByteBuffer readSegment(Segment segment, long offset, int maxBytes, ReadTarget target)
       throws IOException {
     try {
       return log.repair()
-          .reading(
+          .readWithRepair(
               segment,
-              LogRepair.MOST_BYTES,
-              () -> segment.read(offset, maxBytes, log.judge(), target));
+              LogRepair.MAX_REPAIR_BYTES,
+              () -> segment.read(offset, maxBytes, log.batchVerifier(), target));
     } catch (CorruptBatchException e) {
-      // Damage in front of the wanted batch does not make that batch unreadable.
-      return new SegmentCheck(segment, log::judge).batchHolding(offset);
+      // The requested batch may be intact even if an earlier one is corrupt.
+      return new SegmentChecker(segment, log::batchVerifier).batchContaining(offset);
     }
   }
 
-  /** Returns the batches below {@code end}. */
-  private static ByteBuffer published(ByteBuffer batches, long end) throws CorruptBatchException {
-    int at = 0;
-    while (at < batches.limit() && batches.getLong(at + BatchFormat.BASE_OFFSET) < end) {
-      at += BatchFormat.sizeBytesAt(batches, at);
+  /** Returns the leading batches whose base offset is below {@code endOffset}. */
+  private static ByteBuffer batchesBelow(ByteBuffer batches, long endOffset)
+      throws CorruptBatchException {
+    int position = 0;
+    while (position < batches.limit()
+        && batches.getLong(position + BatchFormat.BASE_OFFSET) < endOffset) {
+      position += BatchFormat.sizeBytesAt(batches, position);
     }
-    return batches.slice(0, at);
+    return batches.slice(0, position);
   }
 
-  private static Segment segmentOf(List<Segment> current, long offset) {
+  private static Segment floorSegment(List<Segment> segments, long offset) {
     int low = 0;
-    int high = current.size() - 1;
+    int high = segments.size() - 1;
     while (low < high) {
       int middle = (low + high + 1) >>> 1;
-      if (current.get(middle).baseOffset() <= offset) {
+      if (segments.get(middle).baseOffset() <= offset) {
         low = middle;
       } else {
         high = middle - 1;
       }
     }
-    return current.get(low);
+    return segments.get(low);
   }
 }

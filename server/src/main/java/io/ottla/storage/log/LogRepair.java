@@ -4,9 +4,9 @@ import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.segment.BatchPosition;
 import io.ottla.storage.segment.BatchVerifier;
-import io.ottla.storage.segment.DamagedRange;
+import io.ottla.storage.segment.CorruptRange;
 import io.ottla.storage.segment.Segment;
-import io.ottla.storage.segment.SegmentCheck;
+import io.ottla.storage.segment.SegmentChecker;
 import io.ottla.storage.segment.SegmentDigest;
 import io.ottla.storage.segment.SegmentSummary;
 import io.ottla.storage.segment.SegmentVerifier;
@@ -24,49 +24,52 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds damaged batches of a log and replaces them with other replicas' copies. Thread-safe.
+ * Detects corrupt batches in a log and replaces them with copies from other replicas. Thread-safe.
  *
- * <h2>Always true</h2>
+ * <h2>Invariants</h2>
  *
- * Only bytes that are not a whole batch are overwritten. The replacement is a batch that another
- * replica has at the same place of the same file. Its checksum, base offset and epoch are right.
- * Files are the same bytes on all replicas, so the repair restores the original bytes.
+ * Only bytes that do not form an intact batch are overwritten. The replacement is the batch at the
+ * same position of the same file on another replica, and its checksum, base offset and leader epoch
+ * are verified. Segment files are byte-identical on all replicas, so a repair restores the original
+ * bytes.
  *
  * <h2>Threads</h2>
  *
- * Any thread may repair below the published end, while the apply thread appends, trims or compacts.
- * A reader sees damaged bytes, the right ones, or a mixture that its checksum refuses. Two threads
- * that meet the same damage repair it once. No lock is held. Two replicas may repair each other at
- * the same time: each gives only batches that it has verified.
+ * Any thread may repair below the published end offset while the apply thread appends, trims or
+ * compacts. A concurrent reader sees the corrupt bytes, the repaired bytes, or a mixture that fails
+ * the checksum. Concurrent repairs of the same range are coalesced, and no lock is held. Two
+ * replicas may repair from each other at the same time, because each serves only verified batches.
  *
  * <h2>Failure</h2>
  *
- * A failed write or force leaves the segment's file in doubt: the next checkpoint fails.
+ * A failed write or fsync leaves the segment file in an unknown state, and the next checkpoint
+ * fails.
  */
 public final class LogRepair {
   private static final Logger LOG = LoggerFactory.getLogger(LogRepair.class);
 
   /**
-   * The most bytes that one read repairs, and that one step repairs: the reader waits for the
-   * repair.
+   * The maximum number of bytes repaired per read and per chunk. Limits how long a reader is
+   * blocked.
    */
-  static final long MOST_BYTES = 16L << 20;
+  static final long MAX_REPAIR_BYTES = 16L << 20;
 
-  private final Supplier<List<Segment>> current;
-  private final Supplier<List<Segment>> present;
-  private final Supplier<BatchVerifier> judge;
-  private final Map<BatchPosition, CompletableFuture<Point>> underWay = new ConcurrentHashMap<>();
-  private final Map<BatchPosition, DamagedRange> known = new ConcurrentHashMap<>();
-  private final Set<BatchPosition> said = ConcurrentHashMap.newKeySet();
-  private volatile BatchCopies copies = BatchCopies.NONE;
+  private final Supplier<List<Segment>> liveSegments;
+  private final Supplier<List<Segment>> segmentsOnDisk;
+  private final Supplier<BatchVerifier> batchVerifier;
+  private final Map<BatchPosition, CompletableFuture<RepairProgress>> inFlightRepairs =
+      new ConcurrentHashMap<>();
+  private final Map<BatchPosition, CorruptRange> corruptRanges = new ConcurrentHashMap<>();
+  private final Set<BatchPosition> loggedPositions = ConcurrentHashMap.newKeySet();
+  private volatile RepairSource source = RepairSource.NONE;
 
   /** The outcome of a repair. */
   enum RepairOutcome {
-    /** At least the first damaged batch is whole again. */
+    /** At least the first corrupt batch was repaired. */
     REPAIRED,
-    /** There was no damage. */
-    WHOLE,
-    /** No other replica that can be reached now has a whole copy. */
+    /** No corruption was found. */
+    INTACT,
+    /** No reachable replica has an intact copy. */
     NO_COPY
   }
 
@@ -77,373 +80,401 @@ public final class LogRepair {
   }
 
   /**
-   * The place at which a scrub continues. Immutable.
+   * The point at which a scrub resumes. Immutable.
    *
-   * @param place of the next batch
+   * @param position the position of the next batch to verify
    * @param offset the base offset of that batch
    */
-  public record ScrubPoint(BatchPosition place, long offset) {}
+  public record ScrubCursor(BatchPosition position, long offset) {}
 
   /**
    * The result of a scrub. Immutable.
    *
-   * @param next the place to continue; empty if the log's end is reached
-   * @param bytes the number of bytes read
-   * @param damaged the number of damaged ranges found
-   * @param repaired the number of those ranges that are whole again
+   * @param next where to resume, or empty if the scrub reached the end of the log
+   * @param bytesRead the number of bytes read
+   * @param corruptCount the number of corrupt ranges found
+   * @param repairedCount how many of those ranges were fully repaired
    */
-  public record Scrubbed(Optional<ScrubPoint> next, long bytes, int damaged, int repaired) {}
+  public record ScrubResult(
+      Optional<ScrubCursor> next, long bytesRead, int corruptCount, int repairedCount) {}
 
   /**
-   * Creates the repair of one log.
+   * Creates an instance for one log.
    *
-   * @param current the log's segments
-   * @param present the log's segments and those that left it, as long as their files exist
-   * @param judge the rules that the log's batches satisfy now
+   * @param liveSegments supplies the current segments of the log
+   * @param segmentsOnDisk supplies the current segments, plus obsolete ones whose files still exist
+   * @param batchVerifier supplies a verifier for the log's current epochs and start offset
    */
   LogRepair(
-      Supplier<List<Segment>> current,
-      Supplier<List<Segment>> present,
-      Supplier<BatchVerifier> judge) {
-    this.current = current;
-    this.present = present;
-    this.judge = judge;
+      Supplier<List<Segment>> liveSegments,
+      Supplier<List<Segment>> segmentsOnDisk,
+      Supplier<BatchVerifier> batchVerifier) {
+    this.liveSegments = liveSegments;
+    this.segmentsOnDisk = segmentsOnDisk;
+    this.batchVerifier = batchVerifier;
   }
 
-  /** Sets the source of copies; before this call there is none. */
-  public void copyFrom(BatchCopies others) {
-    copies = others;
+  /** Sets the source of intact copies. Until it is set, corruption is detected but not repaired. */
+  public void setSource(RepairSource newSource) {
+    source = newSource;
   }
 
   /**
-   * Returns the whole batch that begins at a place, for other replicas; empty if this replica has
-   * none.
+   * Returns the intact batch that starts at a position, or empty if this replica has none. Serves
+   * repair requests from other replicas.
    */
-  public Optional<ByteBuffer> batchAt(BatchPosition place) throws IOException {
-    for (Segment segment : present.get()) {
-      if (place.isIn(segment.summary())) {
-        return new SegmentCheck(segment, judge).batchAt(place.positionBytes());
+  public Optional<ByteBuffer> batchAt(BatchPosition position) throws IOException {
+    for (Segment segment : segmentsOnDisk.get()) {
+      if (position.isIn(segment.summary())) {
+        return new SegmentChecker(segment, batchVerifier).batchAt(position.positionBytes());
       }
     }
     return Optional.empty();
   }
 
   /**
-   * Returns a digest of the first bytes of a segment, and notes the damage in them. The result is
-   * empty if the log has no such segment, or a shorter one.
+   * Computes the digest of a prefix of a segment, and records any corruption found in it.
    *
-   * @param segment another replica's segment, whose size is the number of bytes to read
+   * @param requested the segment as another replica has it; its size is the length of the prefix
+   * @return the digest, or empty if the local segment is missing or shorter
    */
-  public Optional<SegmentDigest> digest(SegmentSummary segment) throws IOException {
-    for (Segment each : current.get()) {
-      SegmentSummary own = each.summary();
-      if (own.baseOffset() == segment.baseOffset()
-          && own.compactions() == segment.compactions()
-          && own.sizeBytes() >= segment.sizeBytes()) {
-        SegmentDigest digest = new SegmentCheck(each, judge).digest(segment.sizeBytes());
-        digest.damage().forEach(this::note);
+  public Optional<SegmentDigest> digest(SegmentSummary requested) throws IOException {
+    for (Segment segment : liveSegments.get()) {
+      SegmentSummary local = segment.summary();
+      if (local.baseOffset() == requested.baseOffset()
+          && local.compactions() == requested.compactions()
+          && local.sizeBytes() >= requested.sizeBytes()) {
+        SegmentDigest digest =
+            new SegmentChecker(segment, batchVerifier).digest(requested.sizeBytes());
+        digest.corruptRanges().forEach(this::recordCorruption);
         return Optional.of(digest);
       }
     }
     return Optional.empty();
   }
 
-  /** The damage that was found and is not repaired yet. */
-  public List<DamagedRange> knownDamage() {
-    List<Segment> now = current.get();
-    known
+  /**
+   * Returns the corrupt ranges of the current segments that have been detected but not yet
+   * repaired.
+   */
+  public List<CorruptRange> knownCorruptRanges() {
+    List<Segment> segments = liveSegments.get();
+    corruptRanges
         .keySet()
-        .removeIf(place -> now.stream().noneMatch(segment -> place.isIn(segment.summary())));
-    said.retainAll(known.keySet());
-    return List.copyOf(known.values());
+        .removeIf(
+            position -> segments.stream().noneMatch(segment -> position.isIn(segment.summary())));
+    loggedPositions.retainAll(corruptRanges.keySet());
+    return List.copyOf(corruptRanges.values());
   }
 
-  /** Tries again to repair the known damage; returns the number of ranges that are whole again. */
-  public int repairKnown() throws IOException {
-    int repaired = 0;
-    for (DamagedRange range : knownDamage()) {
-      for (Segment segment : current.get()) {
-        if (range.place().isIn(segment.summary()) && repairAll(segment, range)) {
-          repaired++;
+  /** Retries the repair of all known corrupt ranges, and returns how many were fully repaired. */
+  public int retryRepairs() throws IOException {
+    int repairedCount = 0;
+    for (CorruptRange range : knownCorruptRanges()) {
+      for (Segment segment : liveSegments.get()) {
+        if (range.position().isIn(segment.summary()) && repairRange(segment, range)) {
+          repairedCount++;
         }
       }
     }
-    return repaired;
+    return repairedCount;
   }
 
   /**
-   * Verifies batches from a place on, and repairs damaged ones.
+   * Verifies batches in log order and repairs the corrupt ones.
    *
-   * @param from empty for the log's start
-   * @param maxBytes the number of bytes after which the scrub stops, at the end of a whole batch
+   * @param from where to resume, or empty to start at the beginning of the log
+   * @param maxBytes the read budget; once it is used up, the scrub stops at the end of an intact
+   *     batch
    */
-  public Scrubbed scrub(Optional<ScrubPoint> from, long maxBytes) throws IOException {
-    Tally tally = new Tally();
-    for (Segment segment : current.get()) {
+  public ScrubResult scrub(Optional<ScrubCursor> from, long maxBytes) throws IOException {
+    ScrubCounters counters = new ScrubCounters();
+    for (Segment segment : liveSegments.get()) {
       SegmentSummary summary = segment.summary();
-      boolean isBehind =
-          from.isPresent() && summary.baseOffset() < from.get().place().segmentBaseOffset();
-      if (isBehind) {
+      boolean alreadyScrubbed =
+          from.isPresent() && summary.baseOffset() < from.get().position().segmentBaseOffset();
+      if (alreadyScrubbed) {
         continue;
       }
-      boolean resumes = from.isPresent() && from.get().place().isIn(summary);
-      ScrubPoint start =
-          resumes
+      boolean resuming = from.isPresent() && from.get().position().isIn(summary);
+      ScrubCursor start =
+          resuming
               ? from.get()
-              : new ScrubPoint(
+              : new ScrubCursor(
                   new BatchPosition(summary.baseOffset(), summary.compactions(), 0),
                   summary.baseOffset());
-      Optional<ScrubPoint> stopped = scrub(segment, start, maxBytes, tally);
-      if (stopped.isPresent()) {
-        return tally.scrubbed(stopped);
+      Optional<ScrubCursor> resumeAt = scrubSegment(segment, start, maxBytes, counters);
+      if (resumeAt.isPresent()) {
+        return counters.toResult(resumeAt);
       }
     }
-    return tally.scrubbed(Optional.empty());
+    return counters.toResult(Optional.empty());
   }
 
-  /** The counts of a scrub. Has one owner. */
-  private static final class Tally {
-    private long bytes;
-    private int damaged;
-    private int repaired;
+  /** The running totals of a scrub. Not thread-safe. */
+  private static final class ScrubCounters {
+    private long bytesRead;
+    private int corruptCount;
+    private int repairedCount;
 
-    Scrubbed scrubbed(Optional<ScrubPoint> next) {
-      return new Scrubbed(next, bytes, damaged, repaired);
+    ScrubResult toResult(Optional<ScrubCursor> next) {
+      return new ScrubResult(next, bytesRead, corruptCount, repairedCount);
     }
   }
 
-  private Optional<ScrubPoint> scrub(Segment segment, ScrubPoint start, long maxBytes, Tally tally)
+  private Optional<ScrubCursor> scrubSegment(
+      Segment segment, ScrubCursor start, long maxBytes, ScrubCounters counters)
       throws IOException {
-    SegmentCheck check = new SegmentCheck(segment, judge);
-    return segment.using(
+    SegmentChecker checker = new SegmentChecker(segment, batchVerifier);
+    return segment.withFile(
         file -> {
-          SegmentVerifier survey =
-              check.survey(file, start.place().positionBytes(), start.offset());
-          long repairedAt = -1;
-          while (survey.next()) {
-            tally.bytes += survey.nextPositionBytes() - survey.positionBytes();
-            if (!survey.isWhole()) {
-              boolean isNew = survey.positionBytes() != repairedAt;
-              tally.damaged += isNew ? 1 : 0;
-              note(survey.damage());
-              if (isNew && repairAll(segment, survey.damage())) {
-                tally.repaired++;
-                repairedAt = survey.positionBytes();
-                survey = check.survey(file, survey.positionBytes(), survey.offset());
+          SegmentVerifier verifier =
+              checker.verifierAt(file, start.position().positionBytes(), start.offset());
+          long lastRepairPosition = -1;
+          while (verifier.next()) {
+            counters.bytesRead += verifier.nextPositionBytes() - verifier.positionBytes();
+            if (!verifier.isIntact()) {
+              boolean isNew = verifier.positionBytes() != lastRepairPosition;
+              counters.corruptCount += isNew ? 1 : 0;
+              recordCorruption(verifier.corruptRange());
+              if (isNew && repairRange(segment, verifier.corruptRange())) {
+                counters.repairedCount++;
+                lastRepairPosition = verifier.positionBytes();
+                verifier = checker.verifierAt(file, verifier.positionBytes(), verifier.offset());
               }
-            } else if (tally.bytes >= maxBytes) {
+            } else if (counters.bytesRead >= maxBytes) {
               BatchPosition next =
                   new BatchPosition(
-                      start.place().segmentBaseOffset(),
-                      start.place().compactions(),
-                      survey.nextPositionBytes());
-              return Optional.of(new ScrubPoint(next, survey.nextOffset()));
+                      start.position().segmentBaseOffset(),
+                      start.position().compactions(),
+                      verifier.nextPositionBytes());
+              return Optional.of(new ScrubCursor(next, verifier.nextOffset()));
             }
           }
           return Optional.empty();
         });
   }
 
-  /** The rules that the log's batches satisfy now. */
-  BatchVerifier judgeNow() {
-    return judge.get();
+  /** Returns a verifier for the log's current epochs and start offset. */
+  BatchVerifier currentVerifier() {
+    return batchVerifier.get();
   }
 
   /**
-   * Reads a segment. Damage that the reading meets is repaired, if possible, and the reading is
-   * repeated.
+   * Runs a read operation. If it encounters corruption, attempts a repair and retries the read.
    *
-   * @param mostBytes the most bytes to repair; the last batch may exceed this
-   * @throws CorruptBatchException for damage that remains, or if repaired bytes are still read as
-   *     damaged
+   * @param maxRepairBytes the maximum number of bytes to repair; the last batch may exceed it
+   * @throws CorruptBatchException if the corruption cannot be repaired, or if repaired bytes still
+   *     fail verification
    */
-  <T> T reading(Segment segment, long mostBytes, SegmentRead<T> reading) throws IOException {
-    Set<Long> met = new HashSet<>();
-    long leftBytes = mostBytes;
-    boolean wasWhole = false;
+  <T> T readWithRepair(Segment segment, long maxRepairBytes, SegmentRead<T> operation)
+      throws IOException {
+    Set<Long> repairedPositions = new HashSet<>();
+    long remainingBytes = maxRepairBytes;
+    boolean wasIntact = false;
     while (true) {
       try {
-        return reading.read();
+        return operation.read();
       } catch (CorruptBatchException e) {
-        if (!e.hasPosition() || leftBytes <= 0) {
+        if (!e.hasPosition() || remainingBytes <= 0) {
           throw e;
         }
-        Repair repair = repair(segment, e.positionBytes(), leftBytes);
-        leftBytes -= repair.bytes;
-        boolean again =
-            switch (repair.outcome) {
-              case REPAIRED -> met.add(e.positionBytes());
-              case WHOLE -> !wasWhole;
+        RepairResult result = repairUpTo(segment, e.positionBytes(), remainingBytes);
+        remainingBytes -= result.repairedBytes;
+        boolean retry =
+            switch (result.outcome) {
+              case REPAIRED -> repairedPositions.add(e.positionBytes());
+              case INTACT -> !wasIntact;
               case NO_COPY -> false;
             };
-        if (!again) {
+        if (!retry) {
           throw e;
         }
-        wasWhole = repair.outcome == RepairOutcome.WHOLE;
+        wasIntact = result.outcome == RepairOutcome.INTACT;
       }
     }
   }
 
-  /** Notes damage; each damaged range is logged once. */
-  void note(DamagedRange range) {
-    known.put(range.place(), range);
-    if (said.add(range.place())) {
+  /** Records a corrupt range, and logs it the first time it is seen. */
+  void recordCorruption(CorruptRange range) {
+    corruptRanges.put(range.position(), range);
+    if (loggedPositions.add(range.position())) {
       LOG.warn(
-          "damaged batch: file={} positionBytes={} lengthBytes={} startOffset={} nextOffset={}"
+          "corrupt batch: file={} positionBytes={} lengthBytes={} startOffset={} nextOffset={}"
               + " reason={}",
           range.file(),
-          range.place().positionBytes(),
+          range.position().positionBytes(),
           range.lengthBytes(),
           range.startOffset(),
           range.nextOffset(),
-          range.fact());
+          range.reason());
     }
   }
 
   /** The outcome of a repair, and the number of repaired bytes. Immutable. */
-  private record Repair(RepairOutcome outcome, long bytes) {}
+  private record RepairResult(RepairOutcome outcome, long repairedBytes) {}
 
-  /** Repairs the damage between the index entry before a position and the position, inclusive. */
-  private Repair repair(Segment segment, long positionBytes, long mostBytes) throws IOException {
-    List<DamagedRange> damage = damageUpTo(segment, positionBytes);
-    long bytes = 0;
-    for (DamagedRange range : damage) {
-      if (bytes < mostBytes) {
-        Point whole = repair(segment, range, mostBytes - bytes);
-        bytes += whole.positionBytes - range.place().positionBytes();
+  /**
+   * Repairs all corruption from the preceding index entry up to and including the given position.
+   */
+  private RepairResult repairUpTo(Segment segment, long positionBytes, long maxBytes)
+      throws IOException {
+    List<CorruptRange> ranges = findCorruptionUpTo(segment, positionBytes);
+    long repairedBytes = 0;
+    for (CorruptRange range : ranges) {
+      if (repairedBytes < maxBytes) {
+        RepairProgress progress = repairCoalesced(segment, range, maxBytes - repairedBytes);
+        repairedBytes += progress.positionBytes - range.position().positionBytes();
       }
     }
-    RepairOutcome without = damage.isEmpty() ? RepairOutcome.WHOLE : RepairOutcome.NO_COPY;
-    return new Repair(bytes > 0 ? RepairOutcome.REPAIRED : without, bytes);
+    RepairOutcome outcomeIfUnchanged =
+        ranges.isEmpty() ? RepairOutcome.INTACT : RepairOutcome.NO_COPY;
+    return new RepairResult(
+        repairedBytes > 0 ? RepairOutcome.REPAIRED : outcomeIfUnchanged, repairedBytes);
   }
 
-  /** Repairs a damaged range to its end; returns false if some damage remains. */
-  private boolean repairAll(Segment segment, DamagedRange range) throws IOException {
-    long endBytes = range.place().positionBytes() + range.lengthBytes();
-    long at = range.place().positionBytes();
-    while (at < endBytes) {
-      DamagedRange left = null;
-      for (DamagedRange each : damageUpTo(segment, at)) {
-        left = each.place().positionBytes() + each.lengthBytes() > at ? each : left;
+  /**
+   * Verifies a corrupt range again and repairs all of it. Returns false if any corruption remains.
+   */
+  private boolean repairRange(Segment segment, CorruptRange range) throws IOException {
+    long endBytes = range.position().positionBytes() + range.lengthBytes();
+    long position = range.position().positionBytes();
+    while (position < endBytes) {
+      CorruptRange remaining = null;
+      for (CorruptRange candidate : findCorruptionUpTo(segment, position)) {
+        remaining =
+            candidate.position().positionBytes() + candidate.lengthBytes() > position
+                ? candidate
+                : remaining;
       }
-      if (left == null) {
+      if (remaining == null) {
         return true;
       }
-      at = left.place().positionBytes() + left.lengthBytes();
-      if (!repairPieces(segment, left)) {
+      position = remaining.position().positionBytes() + remaining.lengthBytes();
+      if (!repairInChunks(segment, remaining)) {
         return false;
       }
     }
     return true;
   }
 
-  /** Repairs a newly found range, piece by piece. */
-  private boolean repairPieces(Segment segment, DamagedRange range) throws IOException {
-    DamagedRange left = range;
-    while (left.lengthBytes() > 0) {
-      Point whole = repair(segment, left, MOST_BYTES);
-      if (whole.positionBytes == left.place().positionBytes()) {
+  /** Repairs a newly detected range in chunks. Returns false if a chunk makes no progress. */
+  private boolean repairInChunks(Segment segment, CorruptRange range) throws IOException {
+    CorruptRange remaining = range;
+    while (remaining.lengthBytes() > 0) {
+      RepairProgress progress = repairCoalesced(segment, remaining, MAX_REPAIR_BYTES);
+      if (progress.positionBytes == remaining.position().positionBytes()) {
         return false;
       }
-      left = rest(segment, left, whole);
+      remaining = remainderOf(segment, remaining, progress);
     }
     return true;
   }
 
-  /** Returns the rest of a range that is whole up to a point. */
-  private static DamagedRange rest(Segment segment, DamagedRange range, Point whole) {
-    return new DamagedRange(
+  /** Returns the part of a range that is still corrupt after a partial repair. */
+  private static CorruptRange remainderOf(
+      Segment segment, CorruptRange range, RepairProgress progress) {
+    return new CorruptRange(
         range.file(),
-        place(segment, whole.positionBytes),
-        range.lengthBytes() - (whole.positionBytes - range.place().positionBytes()),
-        whole.offset,
+        batchPosition(segment, progress.positionBytes),
+        range.lengthBytes() - (progress.positionBytes - range.position().positionBytes()),
+        progress.offset,
         range.nextOffset(),
-        range.fact());
+        range.reason());
   }
 
   /**
-   * Returns the damage up to a position, and notes it. If the position is whole, its known damage
-   * is forgotten.
+   * Finds and records the corrupt ranges up to a position. If the batch at that position is intact,
+   * removes it from the known ranges.
    */
-  private List<DamagedRange> damageUpTo(Segment segment, long positionBytes) throws IOException {
-    List<DamagedRange> damage = new SegmentCheck(segment, judge).damageUpTo(positionBytes);
-    known.remove(place(segment, positionBytes));
-    damage.forEach(this::note);
-    return damage;
+  private List<CorruptRange> findCorruptionUpTo(Segment segment, long positionBytes)
+      throws IOException {
+    List<CorruptRange> ranges =
+        new SegmentChecker(segment, batchVerifier).corruptRangesUpTo(positionBytes);
+    corruptRanges.remove(batchPosition(segment, positionBytes));
+    ranges.forEach(this::recordCorruption);
+    return ranges;
   }
 
-  /** The end of the repaired part of a range. Immutable. */
-  private record Point(long positionBytes, long offset) {}
+  /** The exclusive end of the repaired prefix of a range. Immutable. */
+  private record RepairProgress(long positionBytes, long offset) {}
 
   /**
-   * Repairs a range once for all threads that ask at the same time; returns the end of the repaired
-   * part.
+   * Repairs a range, or waits for another thread that is already repairing it. Returns the end of
+   * the repaired prefix.
    */
-  private Point repair(Segment segment, DamagedRange range, long mostBytes) throws IOException {
-    CompletableFuture<Point> mine = new CompletableFuture<>();
-    CompletableFuture<Point> others = underWay.putIfAbsent(range.place(), mine);
-    if (others != null) {
-      return others.join();
+  private RepairProgress repairCoalesced(Segment segment, CorruptRange range, long maxBytes)
+      throws IOException {
+    CompletableFuture<RepairProgress> future = new CompletableFuture<>();
+    CompletableFuture<RepairProgress> existing =
+        inFlightRepairs.putIfAbsent(range.position(), future);
+    if (existing != null) {
+      return existing.join();
     }
-    Point whole = new Point(range.place().positionBytes(), range.startOffset());
+    RepairProgress progress =
+        new RepairProgress(range.position().positionBytes(), range.startOffset());
     try {
-      whole = copyInto(segment, range, Math.min(mostBytes, MOST_BYTES));
-      return whole;
+      progress = overwriteFromSource(segment, range, Math.min(maxBytes, MAX_REPAIR_BYTES));
+      return progress;
     } finally {
-      underWay.remove(range.place(), mine);
-      mine.complete(whole);
+      inFlightRepairs.remove(range.position(), future);
+      future.complete(progress);
     }
   }
 
-  private Point copyInto(Segment segment, DamagedRange range, long mostBytes) throws IOException {
-    SegmentVerifier.SurveyBounds bounds = segment.bounds();
-    long startBytes = range.place().positionBytes();
+  private RepairProgress overwriteFromSource(Segment segment, CorruptRange range, long maxBytes)
+      throws IOException {
+    SegmentVerifier.Bounds bounds = segment.bounds();
+    long startBytes = range.position().positionBytes();
     long endBytes = startBytes + range.lengthBytes();
-    long at = startBytes;
+    long position = startBytes;
     long offset = range.startOffset();
-    while (at < endBytes && at - startBytes < mostBytes) {
+    while (position < endBytes && position - startBytes < maxBytes) {
       long baseOffset = offset;
-      long room = bounds.sizeBytes() - at;
+      long availableBytes = bounds.sizeBytes() - position;
       Optional<ByteBuffer> copy =
-          copies.find(
-              place(segment, at), bytes -> isRight(bytes, baseOffset, room, bounds.nextOffset()));
+          source.find(
+              batchPosition(segment, position),
+              bytes -> isValidCopy(bytes, baseOffset, availableBytes, bounds.nextOffset()));
       if (copy.isEmpty()) {
         break;
       }
-      segment.overwrite(copy.get().duplicate(), at);
+      segment.overwrite(copy.get().duplicate(), position);
       offset = RecordBatch.wrap(copy.get()).nextOffset();
-      at += copy.get().remaining();
+      position += copy.get().remaining();
     }
-    if (at > startBytes) {
-      segment.forceOverwritten();
-      known.remove(range.place());
-      said.remove(range.place());
+    if (position > startBytes) {
+      segment.flushRepairs();
+      corruptRanges.remove(range.position());
+      loggedPositions.remove(range.position());
       LOG.info(
-          "repaired: file={} positionBytes={} lengthBytes={} startOffset={} nextOffset={}",
+          "repaired corrupt range: file={} positionBytes={} lengthBytes={} startOffset={}"
+              + " nextOffset={}",
           range.file(),
           startBytes,
-          at - startBytes,
+          position - startBytes,
           range.startOffset(),
           offset);
     }
-    Point whole = new Point(at, offset);
-    if (at > startBytes && at < endBytes) {
-      DamagedRange rest = rest(segment, range, whole);
-      known.put(rest.place(), rest);
+    RepairProgress progress = new RepairProgress(position, offset);
+    if (position > startBytes && position < endBytes) {
+      CorruptRange remainder = remainderOf(segment, range, progress);
+      corruptRanges.put(remainder.position(), remainder);
     }
-    return whole;
+    return progress;
   }
 
-  private boolean isRight(ByteBuffer bytes, long baseOffset, long room, long nextOffset) {
+  private boolean isValidCopy(
+      ByteBuffer bytes, long baseOffset, long availableBytes, long nextOffset) {
     try {
-      RecordBatch batch = judge.get().verify(bytes, baseOffset);
-      return batch.sizeBytes() <= room && batch.nextOffset() <= nextOffset;
+      RecordBatch batch = batchVerifier.get().verify(bytes, baseOffset);
+      return batch.sizeBytes() <= availableBytes && batch.nextOffset() <= nextOffset;
     } catch (CorruptBatchException e) {
       return false;
     }
   }
 
-  private static BatchPosition place(Segment segment, long positionBytes) {
+  private static BatchPosition batchPosition(Segment segment, long positionBytes) {
     SegmentSummary summary = segment.summary();
     return new BatchPosition(summary.baseOffset(), summary.compactions(), positionBytes);
   }

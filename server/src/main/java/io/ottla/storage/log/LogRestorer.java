@@ -3,8 +3,8 @@ package io.ottla.storage.log;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
 import io.ottla.storage.segment.BatchPosition;
-import io.ottla.storage.segment.DamagedRange;
-import io.ottla.storage.segment.OpenFiles;
+import io.ottla.storage.segment.CorruptRange;
+import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.Segment;
 import io.ottla.storage.segment.SegmentNames;
 import io.ottla.storage.segment.SegmentSummary;
@@ -21,76 +21,78 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Restores a log's directory to a checkpoint. Bytes behind the checkpoint are cut off. Segments
- * that the checkpoint does not name are removed, whether younger, older or compacted since. Of the
- * active segment, only the part behind its index is read; the others are not read. Has one owner
- * and is used once; nobody else uses the directory.
+ * Restores a log directory to a checkpoint. Truncates data written after the checkpoint, and
+ * deletes the segments that it does not reference, whether newer, older or produced by a later
+ * compaction. Reads only the unindexed tail of the active segment, and none of the closed segments.
  *
- * <p>A file that is missing or too short is filled up with zeros, which are damage like any other.
- * The rest of the log stays readable.
+ * <p>A file that is missing or too short is padded with zeros, which are treated like any other
+ * corruption. The rest of the log remains readable.
+ *
+ * <p>Single use; not thread-safe. Requires exclusive access to the directory.
  */
 final class LogRestorer {
   private final Disk disk;
   private final Path directory;
   private final LogConfig config;
-  private final OpenFiles openFiles;
-  private final List<DamagedRange> damage = new ArrayList<>();
+  private final OpenFileCache openFiles;
+  private final List<CorruptRange> missingRanges = new ArrayList<>();
 
-  LogRestorer(Disk disk, Path directory, LogConfig config, OpenFiles openFiles) {
+  LogRestorer(Disk disk, Path directory, LogConfig config, OpenFileCache openFiles) {
     this.disk = disk;
     this.directory = directory;
     this.config = config;
     this.openFiles = openFiles;
   }
 
-  /**
-   * Removes every segment's files from the directory, and creates the directory if it is missing.
-   */
+  /** Deletes all segment files from the directory, creating the directory if necessary. */
   void clear() throws IOException {
     disk.createDirectories(directory);
-    removeOthers(Set.of());
+    deleteSegmentsExcept(Set.of());
   }
 
-  /** Restores the segments of the checkpoint, in order; the last one may be appended to. */
+  /**
+   * Restores the checkpoint's segments and returns them in offset order. The last one is open for
+   * appends.
+   */
   List<Segment> restore(LogCheckpoint checkpoint) throws IOException {
     List<SegmentSummary> summaries = checkpoint.segments();
-    Set<String> wanted = new HashSet<>();
+    Set<String> retainedStems = new HashSet<>();
     for (SegmentSummary summary : summaries) {
-      wanted.add(SegmentNames.stem(summary.baseOffset(), summary.compactions()));
+      retainedStems.add(SegmentNames.stem(summary.baseOffset(), summary.compactions()));
     }
     disk.createDirectories(directory);
-    Map<String, Path> files = removeOthers(wanted);
+    Map<String, Path> files = deleteSegmentsExcept(retainedStems);
     List<Segment> segments = new ArrayList<>();
     for (int i = 0; i < summaries.size(); i++) {
       boolean active = i == summaries.size() - 1;
       long nextOffset = active ? checkpoint.endOffset() : summaries.get(i + 1).baseOffset();
-      setSize(summaries.get(i), nextOffset, files);
-      segments.add(open(summaries.get(i), nextOffset, active, files));
+      truncateOrExtend(summaries.get(i), nextOffset, files);
+      segments.add(openSegment(summaries.get(i), nextOffset, active, files));
     }
     return segments;
   }
 
-  /** The missing parts of files; valid after {@link #restore}. */
-  List<DamagedRange> damage() {
-    return damage;
+  /** Returns the ranges that {@link #restore} had to pad with zeros. */
+  List<CorruptRange> missingRanges() {
+    return missingRanges;
   }
 
-  private Map<String, Path> removeOthers(Set<String> wanted) throws IOException {
-    Map<String, Path> kept = new HashMap<>();
+  private Map<String, Path> deleteSegmentsExcept(Set<String> retainedStems) throws IOException {
+    Map<String, Path> remainingFiles = new HashMap<>();
     for (Path path : disk.list(directory)) {
       Optional<String> stem = SegmentNames.stem(path);
-      if (stem.isEmpty() || wanted.contains(stem.get())) {
-        kept.put(path.getFileName().toString(), path);
+      if (stem.isEmpty() || retainedStems.contains(stem.get())) {
+        remainingFiles.put(path.getFileName().toString(), path);
       } else {
         disk.delete(path);
       }
     }
-    return kept;
+    return remainingFiles;
   }
 
-  private void setSize(SegmentSummary summary, long nextOffset, Map<String, Path> files)
+  private void truncateOrExtend(SegmentSummary summary, long nextOffset, Map<String, Path> files)
       throws IOException {
-    String name = SegmentNames.name(summary, SegmentNames.LOG);
+    String name = SegmentNames.fileName(summary, SegmentNames.LOG_SUFFIX);
     Path path = directory.resolve(name);
     boolean exists = files.containsKey(name);
     long sizeBytes = exists ? disk.sizeBytes(path) : 0;
@@ -103,7 +105,7 @@ final class LogRestorer {
         file.truncate(summary.sizeBytes());
       } else if (summary.sizeBytes() > 0) {
         file.write(ByteBuffer.allocate(1), summary.sizeBytes() - 1);
-        damage.add(missing(path, summary, sizeBytes, nextOffset));
+        missingRanges.add(missingRange(path, summary, sizeBytes, nextOffset));
       }
       if (sizeBytes < summary.sizeBytes()) {
         file.force();
@@ -115,12 +117,12 @@ final class LogRestorer {
   }
 
   /**
-   * Describes the missing end of a file. The range starts at the segment's base offset, since the
-   * first damaged offset is not known yet.
+   * Describes the missing tail of a file. The offset range starts at the segment's base offset,
+   * because the first lost offset is not known yet.
    */
-  private static DamagedRange missing(
+  private static CorruptRange missingRange(
       Path path, SegmentSummary summary, long sizeBytes, long nextOffset) {
-    return new DamagedRange(
+    return new CorruptRange(
         path,
         new BatchPosition(summary.baseOffset(), summary.compactions(), sizeBytes),
         summary.sizeBytes() - sizeBytes,
@@ -129,7 +131,7 @@ final class LogRestorer {
         "the file has only %d of %d bytes".formatted(sizeBytes, summary.sizeBytes()));
   }
 
-  private Segment open(
+  private Segment openSegment(
       SegmentSummary summary, long nextOffset, boolean active, Map<String, Path> files)
       throws IOException {
     Segment segment =
@@ -137,10 +139,11 @@ final class LogRestorer {
     if (!active) {
       return segment;
     }
-    Path offsetIndex = files.get(SegmentNames.name(summary, SegmentNames.OFFSET_INDEX));
-    Path timeIndex = files.get(SegmentNames.name(summary, SegmentNames.TIME_INDEX));
-    boolean isNew = segment.reopen();
-    if (isNew && (!segment.indexesAreEmpty() || !isEmpty(offsetIndex) || !isEmpty(timeIndex))) {
+    Path offsetIndex = files.get(SegmentNames.fileName(summary, SegmentNames.OFFSET_INDEX_SUFFIX));
+    Path timeIndex = files.get(SegmentNames.fileName(summary, SegmentNames.TIME_INDEX_SUFFIX));
+    boolean indexesRebuilt = segment.reopenForAppend();
+    if (indexesRebuilt
+        && (!segment.indexesAreEmpty() || !isEmpty(offsetIndex) || !isEmpty(timeIndex))) {
       segment.writeIndexes();
     }
     return segment;

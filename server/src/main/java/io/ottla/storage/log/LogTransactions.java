@@ -11,34 +11,38 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The open and the aborted transactions of one log, which has no markers. The log's writer changes
- * them; any thread may read them.
+ * Tracks the open and aborted transactions of one log. Unlike in Kafka, the log itself contains no
+ * transaction markers. Modified by the log's writer; any thread may read it.
  *
- * <p>Always true: a transaction is noted as open before its first batch is appended, and as aborted
- * before it ceases to be open. So the fate of each record below the stable end is known and final.
+ * <p>Invariant: a transaction is recorded as open before its first batch is appended, and as
+ * aborted before it stops being open. The outcome of every record below the last stable offset is
+ * therefore known and final.
  */
 public final class LogTransactions {
   private static final Comparator<TransactionRange> ORDER =
       Comparator.comparingLong(TransactionRange::producerId)
           .thenComparingLong(TransactionRange::firstOffset);
 
-  /** By producer id. Only the writer uses it. */
-  private final Map<Long, TransactionRange> open = new TreeMap<>();
+  /** Accessed only by the writer. */
+  private final Map<Long, TransactionRange> openByProducerId = new TreeMap<>();
 
   private volatile long firstOpenOffset = TransactionRange.OPEN;
 
-  /** Only grows. A removal replaces the set, as a reader may still have the batches in hand. */
+  /**
+   * Ranges are added in place, but a removal replaces the set, because a reader may still hold
+   * batches that it has to filter.
+   */
   private volatile NavigableSet<TransactionRange> aborted = new ConcurrentSkipListSet<>(ORDER);
 
   /**
-   * The offsets between which a producer's transactional batches belong to one transaction.
+   * The offset range in which a producer's transactional batches belong to one transaction.
    *
-   * @param endOffset exclusive, or {@link #OPEN}
+   * @param endOffset the exclusive end, or {@link #OPEN} if the transaction has not ended
    */
   public record TransactionRange(long producerId, long firstOffset, long endOffset) {
     public static final long OPEN = Long.MAX_VALUE;
 
-    public boolean has(RecordBatch batch) {
+    public boolean contains(RecordBatch batch) {
       return batch.isTransactional()
           && batch.producerId() == producerId
           && firstOffset <= batch.baseOffset()
@@ -46,22 +50,25 @@ public final class LogTransactions {
     }
   }
 
-  /** Opens a transaction at the log's end. Returns false if the producer has one open already. */
+  /**
+   * Begins a transaction at the log end offset. Returns false if the producer already has an open
+   * transaction.
+   */
   public boolean begin(long producerId, long endOffset) {
     firstOpenOffset = Math.min(firstOpenOffset, endOffset);
-    return open.putIfAbsent(
+    return openByProducerId.putIfAbsent(
             producerId, new TransactionRange(producerId, endOffset, TransactionRange.OPEN))
         == null;
   }
 
-  /** Ends the producer's transaction at the log's end, if one is open. */
-  public void end(long producerId, boolean commits, long endOffset) {
-    TransactionRange ended = open.remove(producerId);
-    if (ended != null && !commits) {
+  /** Commits or aborts the producer's open transaction, if any, at the log end offset. */
+  public void end(long producerId, boolean commit, long endOffset) {
+    TransactionRange ended = openByProducerId.remove(producerId);
+    if (ended != null && !commit) {
       aborted.add(new TransactionRange(producerId, ended.firstOffset(), endOffset));
     }
     firstOpenOffset =
-        open.values().stream()
+        openByProducerId.values().stream()
             .mapToLong(TransactionRange::firstOffset)
             .min()
             .orElse(TransactionRange.OPEN);
@@ -72,17 +79,17 @@ public final class LogTransactions {
   }
 
   /**
-   * Returns a test for aborted batches. It is right for batches that were stable before this call,
-   * and are read after it.
+   * Returns a predicate that matches the batches of aborted transactions. It is valid for batches
+   * that were below the last stable offset before this call, and are read after it.
    */
-  public Predicate<RecordBatch> abortedBatches() {
+  public Predicate<RecordBatch> abortedBatchPredicate() {
     NavigableSet<TransactionRange> ranges = aborted;
     return batch -> {
       TransactionRange range =
           batch.isTransactional()
               ? ranges.floor(new TransactionRange(batch.producerId(), batch.baseOffset(), 0))
               : null;
-      return range != null && range.has(batch);
+      return range != null && range.contains(batch);
     };
   }
 
@@ -90,15 +97,19 @@ public final class LogTransactions {
     return aborted.size();
   }
 
-  /** Forgets the aborted transactions between these offsets, whose batches have left the log. */
-  void forget(long firstOffset, long endOffset) {
-    NavigableSet<TransactionRange> left = new ConcurrentSkipListSet<>(aborted);
-    left.removeIf(range -> firstOffset <= range.firstOffset() && range.endOffset() <= endOffset);
-    aborted = left;
+  /**
+   * Discards the aborted transactions that lie entirely within an offset range, once their batches
+   * have been removed from the log.
+   */
+  void removeAborted(long firstOffset, long endOffset) {
+    NavigableSet<TransactionRange> remaining = new ConcurrentSkipListSet<>(aborted);
+    remaining.removeIf(
+        range -> firstOffset <= range.firstOffset() && range.endOffset() <= endOffset);
+    aborted = remaining;
   }
 
   List<TransactionRange> ranges() {
-    return Stream.concat(open.values().stream(), aborted.stream()).toList();
+    return Stream.concat(openByProducerId.values().stream(), aborted.stream()).toList();
   }
 
   void restore(List<TransactionRange> ranges) {

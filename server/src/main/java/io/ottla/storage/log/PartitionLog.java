@@ -7,7 +7,7 @@ import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.segment.BatchVerifier;
 import io.ottla.storage.segment.LeaderEpochCache;
 import io.ottla.storage.segment.LogFile;
-import io.ottla.storage.segment.OpenFiles;
+import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.ReadTarget;
 import io.ottla.storage.segment.Segment;
@@ -20,68 +20,81 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One replica of a partition: its record batches, in segments. Holds the offsets {@code
- * [startOffset, endOffset)}.
+ * The log of one partition replica: a sequence of segments that hold the record batches for offsets
+ * {@code [startOffset, endOffset)}.
  *
  * <h2>On disk</h2>
  *
- * A directory of {@link Segment}s; other files in it are left alone. Nothing is durable before
- * {@link LogCapture#force}. After a crash the files are cut back to the last checkpoint, and later
- * entries are applied again.
+ * A directory of {@link Segment}s; other files in it are ignored. Nothing is durable until {@link
+ * LogCapture#flush}. After a crash, the files are truncated to the last checkpoint, and later
+ * journal entries are replayed.
  *
- * <h2>Always true</h2>
+ * <h2>Invariants</h2>
  *
- * The bytes of the segments' {@code .log} files depend only on the calls of {@link #append}, {@link
- * #trimFront}, {@link #compact}, {@link #closeSegment} and {@link #configure}. Replicas that make
- * the same calls hold the same files. The last segment is the active one; every other is closed and
- * not empty. Each segment begins where the one before it ends. Trimmed and compacted files keep
- * their names until {@link LogCapture#removeDoomed}, since an older checkpoint still names them.
+ * <ul>
+ *   <li>The content of the {@code .log} files depends only on the calls to {@link #append}, {@link
+ *       #trimFront}, {@link #compact}, {@link #rollIfNotEmpty} and {@link #configure}. Replicas
+ *       that make the same calls have identical files.
+ *   <li>The last segment is the active segment. All others are closed and non-empty.
+ *   <li>Each segment starts at the offset where the previous one ends.
+ *   <li>The files of trimmed and compacted segments stay in place until {@link
+ *       LogCapture#deleteObsoleteFiles}, because an older checkpoint still references them.
+ * </ul>
  *
  * <h2>Threads</h2>
  *
- * One writer, the group's apply thread, calls {@code append}, {@code trimFront}, {@code compact},
- * {@code configure} and {@code capture}. Any thread may call the getters and read. The end offset
- * is published after the bytes, and the start offset before anything is removed. A compacted
- * segment is published when it is whole. Readers of the segments that it replaces then look up the
- * segment again.
+ * A single writer, the data group's apply thread, modifies the log and calls {@link #capture}. Any
+ * thread may read and call the accessors. The end offset is published after the data is written,
+ * and the start offset before anything is removed. A compacted segment is published once it is
+ * complete; readers of the segments that it replaces then repeat their lookup.
  *
  * <h2>Failure</h2>
  *
- * After a failed write nothing more is appended: only a restore may judge the tail. Damaged bytes
- * are never given to a reader; {@link LogRepair} repairs them.
+ * After a failed write, all further appends fail, because only a restore can bring the tail to a
+ * known state. Corrupt data is never returned to a reader; {@link LogRepair} repairs it.
  */
 public final class PartitionLog implements AutoCloseable {
   private final Disk disk;
   private final Path directory;
-  private final OpenFiles openFiles;
+  private final OpenFileCache openFiles;
   private final LogRepair repair =
-      new LogRepair(() -> this.segments, this::presentSegments, this::judge);
+      new LogRepair(() -> this.segments, this::segmentsOnDisk, this::batchVerifier);
   private final LogTransactions transactions = new LogTransactions();
   private LogConfig config;
   private boolean failed;
 
-  /** Counts created and removed names; changes above {@link #forcedNames} are not durable. */
-  private long namesVersion;
+  /**
+   * Incremented whenever a segment file is created. The directory needs an fsync while this exceeds
+   * {@link #flushedDirectoryVersion}.
+   */
+  private long directoryVersion;
 
-  private volatile long forcedNames;
+  private volatile long flushedDirectoryVersion;
   private volatile List<Segment> segments;
   private volatile LeaderEpochCache epochs;
   private volatile long startOffset;
   private volatile long endOffset;
 
-  /** Trimmed and compacted segments whose files still exist; guarded by itself. */
-  private final List<Segment> doomed = new ArrayList<>();
+  /**
+   * Trimmed and compacted segments whose files have not been deleted yet. Guarded by its own
+   * monitor.
+   */
+  private final List<Segment> obsoleteSegments = new ArrayList<>();
 
   /**
-   * Held while files are removed, and guards {@link #closed}. After {@link #close}, another log may
-   * use the directory's name at once, and its files must not be removed.
+   * Guards {@link #closed}, and is held while files are deleted. After {@link #close}, another log
+   * may immediately reuse the directory, and its files must not be deleted.
    */
-  private final Object removal = new Object();
+  private final Object deletionLock = new Object();
 
   private boolean closed;
 
   private PartitionLog(
-      Disk disk, Path directory, LogConfig config, OpenFiles openFiles, List<Segment> segments) {
+      Disk disk,
+      Path directory,
+      LogConfig config,
+      OpenFileCache openFiles,
+      List<Segment> segments) {
     this.disk = disk;
     this.directory = directory;
     this.config = config;
@@ -90,27 +103,31 @@ public final class PartitionLog implements AutoCloseable {
     this.epochs = new LeaderEpochCache(List.of());
   }
 
-  /** Creates an empty log; existing segment files in the directory are removed. */
+  /** Creates an empty log, deleting any existing segment files in the directory. */
   public static PartitionLog create(
-      Disk disk, Path directory, LogConfig config, OpenFiles openFiles) throws IOException {
+      Disk disk, Path directory, LogConfig config, OpenFileCache openFiles) throws IOException {
     new LogRestorer(disk, directory, config, openFiles).clear();
     Segment first = Segment.create(disk, directory, openFiles, 0, 0, config.indexIntervalBytes());
     PartitionLog log = new PartitionLog(disk, directory, config, openFiles, List.of(first));
-    log.namesVersion = 1;
+    log.directoryVersion = 1;
     return log;
   }
 
   /**
-   * Restores the log as it was when the checkpoint was captured. Bytes that its files have lost
-   * since are damage: readers never get them, and they are repaired when there are copies.
+   * Restores a log to the state in a checkpoint. Data missing from its files is treated as corrupt:
+   * it is never returned to readers, and is repaired once another replica supplies a copy.
    */
   public static PartitionLog restore(
-      Disk disk, Path directory, LogConfig config, OpenFiles openFiles, LogCheckpoint checkpoint)
+      Disk disk,
+      Path directory,
+      LogConfig config,
+      OpenFileCache openFiles,
+      LogCheckpoint checkpoint)
       throws IOException {
     LogRestorer restorer = new LogRestorer(disk, directory, config, openFiles);
     List<Segment> segments = restorer.restore(checkpoint);
     PartitionLog log = new PartitionLog(disk, directory, config, openFiles, segments);
-    restorer.damage().forEach(log.repair::note);
+    restorer.missingRanges().forEach(log.repair::recordCorruption);
     log.epochs = new LeaderEpochCache(checkpoint.epochs());
     log.startOffset = checkpoint.startOffset();
     log.endOffset = checkpoint.endOffset();
@@ -119,27 +136,27 @@ public final class PartitionLog implements AutoCloseable {
   }
 
   /**
-   * Appends one batch. A new segment begins if the active one is full or old.
+   * Appends one batch, first rolling the active segment if it has reached its size or age limit.
    *
-   * @param batch its position and bytes are not changed
-   * @param leaderEpoch at least {@link #latestEpoch}
-   * @param appendTimeMs the leader's clock; the only time on which the log's files depend
-   * @return the offset of the batch's first record
+   * @param batch exactly one batch; its position and content are not modified
+   * @param leaderEpoch must be at least {@link #latestEpoch}
+   * @param appendTimeMs the time assigned by the leader; the log's files depend on no other clock
+   * @return the base offset assigned to the batch
    */
   public long append(ByteBuffer batch, int leaderEpoch, long appendTimeMs) throws IOException {
     int sizeBytes = batch.remaining();
-    BatchPatch.requireWhole(batch);
-    requireUnfailed();
+    BatchPatch.requireSingleBatch(batch);
+    ensureNotFailed();
     long baseOffset = endOffset;
-    LeaderEpochCache extended = epochs.withAppend(leaderEpoch, baseOffset);
+    LeaderEpochCache updatedEpochs = epochs.withAppend(leaderEpoch, baseOffset);
     long nextOffset =
         baseOffset + batch.getInt(batch.position() + BatchFormat.LAST_OFFSET_DELTA) + 1;
     failed = true;
-    if (isFull(segments.getLast().summary(), sizeBytes, nextOffset, appendTimeMs)) {
+    if (shouldRoll(segments.getLast().summary(), sizeBytes, nextOffset, appendTimeMs)) {
       roll();
     }
-    ByteBuffer patched = BatchPatch.patched(batch, sizeBytes, baseOffset, leaderEpoch);
-    epochs = extended;
+    ByteBuffer patched = BatchPatch.withOffsetAndEpoch(batch, sizeBytes, baseOffset, leaderEpoch);
+    epochs = updatedEpochs;
     segments.getLast().append(patched, sizeBytes, appendTimeMs);
     failed = false;
     endOffset = nextOffset;
@@ -147,78 +164,82 @@ public final class PartitionLog implements AutoCloseable {
   }
 
   /**
-   * Moves the start forward. Segments that lie entirely below the new start leave the log, even the
-   * active one. Does nothing if the new start is at or below the present one.
+   * Advances the log start offset, and removes the segments that lie entirely below it, including
+   * the active one. Does nothing unless the new start offset is greater than the current one.
    *
-   * @param newStartOffset at most {@link #endOffset}
+   * @param newStartOffset must be at most {@link #endOffset}
    */
   public void trimFront(long newStartOffset) throws IOException {
     if (newStartOffset > endOffset) {
       throw new IllegalArgumentException(
-          "behind the end: newStartOffset=%d endOffset=%d".formatted(newStartOffset, endOffset));
+          "start offset is past the end of the log: newStartOffset=%d endOffset=%d"
+              .formatted(newStartOffset, endOffset));
     }
     if (newStartOffset <= startOffset) {
       return;
     }
     startOffset = newStartOffset;
     epochs = epochs.trimmedTo(newStartOffset);
-    transactions.forget(0, newStartOffset);
+    transactions.removeAborted(0, newStartOffset);
     if (newStartOffset == endOffset) {
-      closeSegment();
+      rollIfNotEmpty();
     }
-    List<Segment> remaining = segments;
-    int first = 0;
-    while (first < remaining.size() - 1 && remaining.get(first).nextOffset() <= newStartOffset) {
-      first++;
+    List<Segment> current = segments;
+    int firstRetained = 0;
+    while (firstRetained < current.size() - 1
+        && current.get(firstRetained).nextOffset() <= newStartOffset) {
+      firstRetained++;
     }
-    if (first > 0) {
-      synchronized (doomed) {
-        doomed.addAll(remaining.subList(0, first));
+    if (firstRetained > 0) {
+      synchronized (obsoleteSegments) {
+        obsoleteSegments.addAll(current.subList(0, firstRetained));
       }
-      segments = List.copyOf(remaining.subList(first, remaining.size()));
+      segments = List.copyOf(current.subList(firstRetained, current.size()));
     }
   }
 
   /**
-   * Rewrites a run of closed segments as one, which holds only the records that stay, at their
-   * offsets. The result has new files; {@link LogCapture#removeDoomed} removes the old ones.
+   * Rewrites consecutive closed segments as one segment that contains only the retained records, at
+   * their original offsets. The result is written to new files; {@link
+   * LogCapture#deleteObsoleteFiles} deletes the old ones.
    *
-   * @return false if there is no such run below the stable end, or if one file cannot hold the
-   *     remaining records; the log is unchanged then
-   * @throws CorruptBatchException if the run holds a damaged batch that cannot be repaired. This
-   *     replica must then stop, since replicas with whole bytes have compacted the run
+   * @return false, leaving the log unchanged, if there are no such segments below the last stable
+   *     offset, or if the retained records do not fit in one segment
+   * @throws CorruptBatchException if a source batch is corrupt and cannot be repaired. This replica
+   *     must then stop, because replicas with intact data have applied the compaction
    */
   public boolean compact(Compaction compaction) throws IOException {
-    requireUnfailed();
+    ensureNotFailed();
     List<Segment> current = segments;
-    int first = indexOf(current, compaction.firstBaseOffset());
-    int behind = indexOf(current, compaction.nextOffset());
-    if (first < 0
-        || behind <= first
-        || compaction.nextOffset() > stableOffset()
+    int fromIndex = indexOf(current, compaction.firstBaseOffset());
+    int toIndex = indexOf(current, compaction.nextOffset());
+    if (fromIndex < 0
+        || toIndex <= fromIndex
+        || compaction.nextOffset() > lastStableOffset()
         || compaction.nextOffset() - compaction.firstBaseOffset() > Integer.MAX_VALUE) {
       return false;
     }
-    List<Segment> run = current.subList(first, behind);
+    List<Segment> sources = current.subList(fromIndex, toIndex);
     failed = true;
-    Optional<Segment> compacted = rewrite(run, compaction);
+    Optional<Segment> compacted = rewrite(sources, compaction);
     failed = false;
     if (compacted.isEmpty()) {
       return false;
     }
-    List<Segment> shorter = new ArrayList<>(current);
-    shorter.subList(first, behind).clear();
-    shorter.add(first, compacted.get());
-    segments = List.copyOf(shorter);
-    transactions.forget(compaction.firstBaseOffset(), compaction.nextOffset());
-    synchronized (doomed) {
-      doomed.addAll(run);
+    List<Segment> updated = new ArrayList<>(current);
+    updated.subList(fromIndex, toIndex).clear();
+    updated.add(fromIndex, compacted.get());
+    segments = List.copyOf(updated);
+    transactions.removeAborted(compaction.firstBaseOffset(), compaction.nextOffset());
+    synchronized (obsoleteSegments) {
+      obsoleteSegments.addAll(sources);
     }
     return true;
   }
 
-  private Optional<Segment> rewrite(List<Segment> run, Compaction compaction) throws IOException {
-    SegmentSummary first = run.getFirst().summary();
+  private Optional<Segment> rewrite(List<Segment> sources, Compaction compaction)
+      throws IOException {
+    SegmentSummary first = sources.getFirst().summary();
     Segment target =
         Segment.create(
             disk,
@@ -227,12 +248,12 @@ public final class PartitionLog implements AutoCloseable {
             first.baseOffset(),
             first.compactions() + 1,
             config.indexIntervalBytes());
-    namesVersion++;
+    directoryVersion++;
     try {
       SegmentRewriter rewriter =
-          new SegmentRewriter(target, compaction, repair, transactions.abortedBatches());
-      if (!rewriter.rewrite(run)) {
-        target.remove();
+          new SegmentRewriter(target, compaction, repair, transactions.abortedBatchPredicate());
+      if (!rewriter.rewrite(sources)) {
+        target.delete();
         return Optional.empty();
       }
     } catch (IOException | RuntimeException | Error e) {
@@ -240,40 +261,42 @@ public final class PartitionLog implements AutoCloseable {
       throw e;
     }
     long lastAppendTimeMs = first.lastAppendTimeMs();
-    for (Segment segment : run) {
+    for (Segment segment : sources) {
       lastAppendTimeMs = Math.max(lastAppendTimeMs, segment.summary().lastAppendTimeMs());
     }
     target.seal(first.firstAppendTimeMs(), lastAppendTimeMs);
     return Optional.of(target);
   }
 
-  /**
-   * Closes the active segment, unless it is empty. All records are then in files that never change.
-   */
-  public void closeSegment() throws IOException {
+  /** Rolls the active segment unless it is empty, so that all records are in immutable files. */
+  public void rollIfNotEmpty() throws IOException {
     if (segments.getLast().summary().sizeBytes() > 0) {
       roll();
     }
   }
 
-  /** Replaces the configuration; existing files stay as they are. */
-  public void configure(LogConfig newConfig) {
+  /** Replaces the configuration. Existing files are not affected. */
+  public void updateConfig(LogConfig newConfig) {
     config = newConfig;
   }
 
-  /** The first offset that may be read. */
+  /** Returns the log start offset, which is the first readable offset. */
   public long startOffset() {
     return startOffset;
   }
 
-  /** The offset that the next record gets. */
+  /** Returns the log end offset, which is the offset of the next record to be appended. */
   public long endOffset() {
     return endOffset;
   }
 
-  /** The stable end: the first offset of an open transaction, or else the end. It only grows. */
-  public long stableOffset() {
-    long end = endOffset; // first, as a transaction is opened before the end moves
+  /**
+   * Returns the last stable offset (LSO): the first offset of the earliest open transaction, or the
+   * end offset if none is open. It never decreases.
+   */
+  public long lastStableOffset() {
+    // Read this first, because a transaction is opened before the end offset advances.
+    long end = endOffset;
     return Math.max(startOffset, Math.min(end, transactions.firstOpenOffset()));
   }
 
@@ -281,26 +304,26 @@ public final class PartitionLog implements AutoCloseable {
     return transactions;
   }
 
-  /** The first offset of the active segment. Compaction leaves alone what is there or behind it. */
-  public long activeOffset() {
+  /** Returns the base offset of the active segment. Records at or after it are not compacted. */
+  public long activeSegmentBaseOffset() {
     return segments.getLast().baseOffset();
   }
 
-  /** The size of the segments' {@code .log} files in bytes. */
+  /** Returns the total size of the segments' {@code .log} files. */
   public long sizeBytes() {
-    long total = 0;
+    long totalBytes = 0;
     for (Segment segment : segments) {
-      total += segment.summary().sizeBytes();
+      totalBytes += segment.summary().sizeBytes();
     }
-    return total;
+    return totalBytes;
   }
 
-  /** The latest leader epoch that appended to this log; -1 if there is none. */
+  /** Returns the latest leader epoch in this log, or -1 if nothing has been appended. */
   public int latestEpoch() {
     return epochs.latestEpoch();
   }
 
-  /** The finder and repairer of this log's damage. */
+  /** Returns the component that detects and repairs corruption in this log. */
   public LogRepair repair() {
     return repair;
   }
@@ -309,13 +332,13 @@ public final class PartitionLog implements AutoCloseable {
     return directory;
   }
 
-  /** The segments in the order of their offsets; the last one is the active one. */
+  /** Returns the summaries of all segments in offset order. The last is the active segment. */
   public List<SegmentSummary> segments() {
     return segments.stream().map(Segment::summary).toList();
   }
 
   /**
-   * Reads whole batches into new memory on the heap.
+   * Reads complete batches into a new heap buffer.
    *
    * @see LogReader#read
    */
@@ -323,108 +346,113 @@ public final class PartitionLog implements AutoCloseable {
     return reader().read(offset, maxBytes, ReadTarget.HEAP);
   }
 
-  /** The reader of this log's batches. */
+  /** Returns a thread-safe reader for this log. */
   public LogReader reader() {
     return new LogReader(this);
   }
 
-  /** The leader epochs of this log's records, as they are now. */
+  /** Returns an immutable snapshot of this log's leader epochs. */
   public LeaderEpochCache epochs() {
     return epochs;
   }
 
-  /** Reads the history before the start offset, since a trim moves the start first. */
-  BatchVerifier judge() {
-    LeaderEpochCache history = epochs;
-    return new BatchVerifier(history, startOffset);
+  /**
+   * Returns a verifier for the current state. Reads the epochs before the start offset, because
+   * {@link #trimFront} updates them in the opposite order.
+   */
+  BatchVerifier batchVerifier() {
+    LeaderEpochCache currentEpochs = epochs;
+    return new BatchVerifier(currentEpochs, startOffset);
   }
 
-  private List<Segment> presentSegments() {
-    List<Segment> present = new ArrayList<>(segments);
-    synchronized (doomed) {
-      present.addAll(doomed);
+  private List<Segment> segmentsOnDisk() {
+    List<Segment> onDisk = new ArrayList<>(segments);
+    synchronized (obsoleteSegments) {
+      onDisk.addAll(obsoleteSegments);
     }
-    return present;
+    return onDisk;
   }
 
-  /** The finder of times in this log. */
-  public LogTimes times() {
-    return new LogTimes(this);
+  /** Returns the timestamp lookups for this log. */
+  public LogTimestamps timestamps() {
+    return new LogTimestamps(this);
   }
 
-  /** Returns the segments as they are now; the last one is the active one. */
+  /** Returns a snapshot of the segment list. The last is the active segment. */
   List<Segment> currentSegments() {
     return segments;
   }
 
   /**
-   * Captures the state that a checkpoint needs now. Another thread forces and removes the files.
+   * Captures the current state for a checkpoint. Does no I/O: the checkpoint thread uses the result
+   * to fsync and delete files.
    */
   public LogCapture capture() {
     List<SegmentSummary> summaries = new ArrayList<>();
-    List<Segment.Unforced> unforced = new ArrayList<>();
+    List<Segment.PendingFlush> pendingFlushes = new ArrayList<>();
     for (Segment segment : segments) {
       summaries.add(segment.summary());
-      Optional<Segment.Unforced> part = segment.unforced();
-      if (part.isPresent()) {
-        unforced.add(part.get());
+      Optional<Segment.PendingFlush> pendingFlush = segment.pendingFlush();
+      if (pendingFlush.isPresent()) {
+        pendingFlushes.add(pendingFlush.get());
       }
     }
-    List<Segment> removable;
-    synchronized (doomed) {
-      removable = List.copyOf(doomed);
+    List<Segment> obsolete;
+    synchronized (obsoleteSegments) {
+      obsolete = List.copyOf(obsoleteSegments);
     }
     LogCheckpoint checkpoint =
         new LogCheckpoint(
             startOffset, endOffset, summaries, epochs.epochs(), transactions.ranges());
-    return new CapturedLog(this, disk, checkpoint, unforced, removable, namesVersion);
+    return new CapturedLog(this, disk, checkpoint, pendingFlushes, obsolete, directoryVersion);
   }
 
-  /** Closes the files; forces and removes nothing. Readers fail from now on. */
+  /** Closes all files without fsyncing or deleting anything. Subsequent reads fail. */
   @Override
   public void close() throws IOException {
-    synchronized (removal) {
+    synchronized (deletionLock) {
       closed = true;
     }
     for (Segment segment : segments) {
       segment.close();
     }
-    List<Segment> left;
-    synchronized (doomed) {
-      left = List.copyOf(doomed);
+    List<Segment> obsolete;
+    synchronized (obsoleteSegments) {
+      obsolete = List.copyOf(obsoleteSegments);
     }
-    for (Segment segment : left) {
+    for (Segment segment : obsolete) {
       segment.close();
     }
   }
 
-  boolean hasUnforcedNames(long version) {
-    return version > forcedNames;
+  boolean needsDirectoryFlush(long version) {
+    return version > flushedDirectoryVersion;
   }
 
-  void namesForced(long version) {
-    forcedNames = version;
+  void markDirectoryFlushed(long version) {
+    flushedDirectoryVersion = version;
   }
 
-  void remove(List<Segment> trimmed) throws IOException {
-    synchronized (removal) {
+  void deleteSegments(List<Segment> obsolete) throws IOException {
+    synchronized (deletionLock) {
       if (closed) {
         return;
       }
-      for (Segment segment : trimmed) {
-        segment.remove();
+      for (Segment segment : obsolete) {
+        segment.delete();
       }
     }
-    synchronized (doomed) {
-      doomed.removeAll(trimmed);
+    synchronized (obsoleteSegments) {
+      obsoleteSegments.removeAll(obsolete);
     }
   }
 
-  private boolean isFull(SegmentSummary active, int moreBytes, long nextOffset, long appendTimeMs) {
+  private boolean shouldRoll(
+      SegmentSummary active, int batchBytes, long nextOffset, long appendTimeMs) {
     if (active.sizeBytes() == 0) {
       return false;
     }
-    long sizeBytes = active.sizeBytes() + moreBytes;
+    long sizeBytes = active.sizeBytes() + batchBytes;
     return sizeBytes > config.segmentBytes()
         || sizeBytes > Integer.MAX_VALUE
         || nextOffset - active.baseOffset() > Integer.MAX_VALUE
@@ -432,15 +460,15 @@ public final class PartitionLog implements AutoCloseable {
   }
 
   private void roll() throws IOException {
-    List<Segment> longer = new ArrayList<>(segments);
-    longer.getLast().seal();
-    longer.add(
+    List<Segment> updated = new ArrayList<>(segments);
+    updated.getLast().seal();
+    updated.add(
         Segment.create(disk, directory, openFiles, endOffset, 0, config.indexIntervalBytes()));
-    namesVersion++;
-    segments = List.copyOf(longer);
+    directoryVersion++;
+    segments = List.copyOf(updated);
   }
 
-  /** Returns the index of the segment with this base offset; -1 if there is none. */
+  /** Returns the index of the segment with the given base offset, or -1 if there is none. */
   private static int indexOf(List<Segment> segments, long baseOffset) {
     for (int i = 0; i < segments.size(); i++) {
       if (segments.get(i).baseOffset() == baseOffset) {
@@ -450,9 +478,10 @@ public final class PartitionLog implements AutoCloseable {
     return -1;
   }
 
-  private void requireUnfailed() throws IOException {
+  private void ensureNotFailed() throws IOException {
     if (failed) {
-      throw new IOException("an earlier write failed: directory=" + directory);
+      throw new IOException(
+          "log is not writable after an earlier write failure: directory=" + directory);
     }
   }
 
@@ -461,19 +490,19 @@ public final class PartitionLog implements AutoCloseable {
       PartitionLog log,
       Disk disk,
       LogCheckpoint checkpoint,
-      List<Segment.Unforced> unforced,
-      List<Segment> doomed,
-      long namesVersion)
+      List<Segment.PendingFlush> pendingFlushes,
+      List<Segment> obsoleteSegments,
+      long directoryVersion)
       implements LogCapture {
     @Override
-    public void force() throws IOException {
-      for (Segment.Unforced segment : unforced) {
-        segment.force();
+    public void flush() throws IOException {
+      for (Segment.PendingFlush pendingFlush : pendingFlushes) {
+        pendingFlush.flush();
       }
-      if (log.hasUnforcedNames(namesVersion)) {
+      if (log.needsDirectoryFlush(directoryVersion)) {
         disk.forceDirectory(log.directory());
         disk.forceDirectory(log.directory().toAbsolutePath().getParent());
-        log.namesForced(namesVersion);
+        log.markDirectoryFlushed(directoryVersion);
       }
     }
 
@@ -483,8 +512,8 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     @Override
-    public void removeDoomed() throws IOException {
-      log.remove(doomed);
+    public void deleteObsoleteFiles() throws IOException {
+      log.deleteSegments(obsoleteSegments);
     }
   }
 }

@@ -18,32 +18,39 @@ import java.util.Objects;
 import java.util.function.Predicate;
 
 /**
- * Writes the remaining records of a run of closed segments into a new segment. The apply thread
- * uses it once.
+ * Writes the records that a compaction retains from consecutive closed segments into a new segment.
+ * Single use; runs on the apply thread.
  *
- * <p>Every record that stays keeps its offset, time, key, value and headers, and the epoch of its
- * batch. The new batches cover the run's offsets without a gap: the offset of a removed record lies
- * within a batch. Batches of one epoch are joined up to {@link #BATCH_BYTES}. A time of appending
- * belongs to a whole batch, so batches with different ones stay apart. Where an epoch has no record
- * left, a batch without records covers its offsets. Records below the log's start are removed
- * without being read. A large batch that loses no record is copied unchanged. Other batches lose
- * the producer fields of their headers, which nobody reads from files. So aborted batches are
- * always left out, whatever the compaction says.
+ * <ul>
+ *   <li>A retained record keeps its offset, timestamp, key, value, headers and leader epoch.
+ *   <li>The new batches cover the source offsets without gaps, so every removed offset lies within
+ *       a batch. An epoch without retained records is covered by an empty batch.
+ *   <li>Batches of the same epoch are merged up to {@link #MAX_MERGED_BYTES}. A log append time
+ *       applies to an entire batch, so batches with different ones are not merged.
+ *   <li>Records below the log start offset are dropped without being read.
+ *   <li>A large batch that retains all its records is copied unchanged. Other batches lose their
+ *       producer fields, since producer state is not rebuilt from segments. Aborted batches could
+ *       then no longer be identified, so they are always dropped, regardless of the retained
+ *       offsets.
+ * </ul>
  *
- * <p>The written bytes depend only on the segments, the compaction, the epochs, the log's start and
- * the codecs' versions.
+ * <p>The output is deterministic: it depends only on the source segments, the compaction, the
+ * epochs, the log start offset and the codec versions.
  */
 final class SegmentRewriter {
-  /** The most bytes of records, before compression, up to which batches are joined. */
-  static final int BATCH_BYTES = 256 * 1024;
+  /** The maximum uncompressed size of the records in a merged batch. */
+  static final int MAX_MERGED_BYTES = 256 * 1024;
 
-  /** The size from which a batch is copied, since joining it with others is not worthwhile. */
-  static final int COPY_FROM_BYTES = 32 * 1024;
+  /**
+   * Batches of at least this size are copied unchanged if possible, because merging them gains
+   * little.
+   */
+  static final int MIN_COPY_BYTES = 32 * 1024;
 
   private static final int READ_BYTES = 1 << 20;
 
   private final Segment target;
-  private final KeptOffsets.OffsetScan kept;
+  private final RetainedOffsets.Cursor retained;
   private final RecordBatchBuilder builder;
   private final LogRepair repair;
   private final Predicate<RecordBatch> isAborted;
@@ -55,89 +62,91 @@ final class SegmentRewriter {
 
   private int batchEpoch;
 
-  /** The time of appending of the records in the batch that is being built. */
-  private long batchAppendTimeMs = RecordBatch.OWN_TIMES;
+  /** The log append time of the batch being built. */
+  private long batchAppendTimeMs = RecordBatch.NO_LOG_APPEND_TIME;
 
   SegmentRewriter(
       Segment target, Compaction compaction, LogRepair repair, Predicate<RecordBatch> isAborted) {
     this.isAborted = isAborted;
-    BatchVerifier judge = repair.judgeNow();
+    BatchVerifier verifier = repair.currentVerifier();
     this.target = target;
     this.repair = repair;
-    this.kept = compaction.kept().from(compaction.firstBaseOffset());
+    this.retained = compaction.retained().cursor(compaction.firstBaseOffset());
     this.builder = new RecordBatchBuilder(compaction.compression());
-    this.epochs = Objects.requireNonNull(judge.epochs(), "a log knows its epochs");
-    this.startOffset = judge.startOffset();
+    this.epochs =
+        Objects.requireNonNull(verifier.epochs(), "the log's verifier has no leader epochs");
+    this.startOffset = verifier.startOffset();
     this.batchBaseOffset = compaction.firstBaseOffset();
     this.batchEpoch = epochs.epochAt(Math.max(batchBaseOffset, startOffset));
   }
 
   /**
-   * Rewrites the sources into the target.
+   * Rewrites the source segments into the target.
    *
-   * @return false if one file cannot hold the remaining records; the target is of no use then
-   * @throws CorruptBatchException if a batch of the sources is damaged and cannot be repaired
+   * @return false if the retained records do not fit in one segment; the target must then be
+   *     discarded
+   * @throws CorruptBatchException if a source batch is corrupt and cannot be repaired
    */
   boolean rewrite(List<Segment> sources) throws IOException {
     try {
       for (Segment source : sources) {
-        take(source);
+        rewriteSegment(source);
       }
-      flush(sources.getLast().nextOffset());
+      finishBatch(sources.getLast().nextOffset());
       return true;
     } catch (SegmentFullException e) {
       return false;
     }
   }
 
-  private void take(Segment source) throws IOException {
+  private void rewriteSegment(Segment source) throws IOException {
     long offset = Math.max(source.baseOffset(), startOffset);
     while (offset < source.nextOffset()) {
-      long from = offset;
-      ByteBuffer read =
-          repair.reading(
+      long readOffset = offset;
+      ByteBuffer batches =
+          repair.readWithRepair(
               source,
               Long.MAX_VALUE,
-              () -> source.read(from, READ_BYTES, repair.judgeNow(), ReadTarget.HEAP));
-      for (RecordBatch batch : RecordBatches.in(read)) {
-        take(batch, epochs.epochAt(offset));
+              () -> source.read(readOffset, READ_BYTES, repair.currentVerifier(), ReadTarget.HEAP));
+      for (RecordBatch batch : RecordBatches.iterate(batches)) {
+        rewriteBatch(batch, epochs.epochAt(offset));
         offset = batch.nextOffset();
       }
     }
   }
 
-  private void take(RecordBatch batch, int epoch) throws IOException {
+  private void rewriteBatch(RecordBatch batch, int epoch) throws IOException {
     long baseOffset = batch.baseOffset();
 
     if (epoch != batchEpoch) {
-      flush(baseOffset);
+      finishBatch(baseOffset);
       batchEpoch = epoch;
     }
     if (isAborted.test(batch)) {
       return;
     }
-    if (batch.sizeBytes() >= COPY_FROM_BYTES
+    if (batch.sizeBytes() >= MIN_COPY_BYTES
         && baseOffset >= startOffset
-        && kept.keepsAll(baseOffset, batch.nextOffset())) {
-      flush(baseOffset);
+        && retained.retainsAll(baseOffset, batch.nextOffset())) {
+      finishBatch(baseOffset);
       write(batch.bytes(), batch.nextOffset());
       return;
     }
     for (StoredRecord record : batch.records()) {
-      if (record.offset() >= startOffset && kept.keeps(record.offset())) {
-        add(record, batch.appendTimeMs());
+      if (record.offset() >= startOffset && retained.isRetained(record.offset())) {
+        appendRecord(record, batch.logAppendTimeMs());
       }
     }
   }
 
-  private void add(StoredRecord record, long appendTimeMs) throws IOException {
+  private void appendRecord(StoredRecord record, long appendTimeMs) throws IOException {
     int sizeBytes =
-        RecordBatchBuilder.recordSizeBytes(record.key(), record.value(), record.headers());
+        RecordBatchBuilder.maxRecordSizeBytes(record.key(), record.value(), record.headers());
     boolean fits =
         appendTimeMs == batchAppendTimeMs
-            && sizeBytes <= BATCH_BYTES - builder.uncompressedSizeBytes();
+            && sizeBytes <= MAX_MERGED_BYTES - builder.uncompressedSizeBytes();
     if (builder.recordCount() > 0 && !fits) {
-      flush(record.offset());
+      finishBatch(record.offset());
     }
     batchAppendTimeMs = appendTimeMs;
     builder.append(
@@ -148,12 +157,16 @@ final class SegmentRewriter {
         record.headers());
   }
 
-  /** Ends the current batch in front of {@code nextOffset}. */
-  private void flush(long nextOffset) throws IOException {
+  /**
+   * Writes the current batch, extended to cover all offsets up to {@code nextOffset}, exclusive.
+   */
+  private void finishBatch(long nextOffset) throws IOException {
     if (nextOffset > batchBaseOffset) {
-      boolean isStamped = builder.recordCount() > 0 && batchAppendTimeMs != RecordBatch.OWN_TIMES;
-      ByteBuffer built = builder.buildOver((int) (nextOffset - batchBaseOffset));
-      ByteBuffer batch = isStamped ? BatchPatch.withAppendTime(built, batchAppendTimeMs) : built;
+      boolean usesLogAppendTime =
+          builder.recordCount() > 0 && batchAppendTimeMs != RecordBatch.NO_LOG_APPEND_TIME;
+      ByteBuffer built = builder.buildSparse((int) (nextOffset - batchBaseOffset));
+      ByteBuffer batch =
+          usesLogAppendTime ? BatchPatch.withLogAppendTime(built, batchAppendTimeMs) : built;
       batch.putLong(BatchFormat.BASE_OFFSET, batchBaseOffset);
       batch.putInt(BatchFormat.LEADER_EPOCH, batchEpoch);
       write(batch, nextOffset);
@@ -170,8 +183,8 @@ final class SegmentRewriter {
   }
 
   /**
-   * Signals that the target is full: positions in a segment have 32 bits, and batches have a
-   * maximum size.
+   * Thrown when the output exceeds the 32-bit position range of a segment, or the maximum batch
+   * size.
    */
   private static final class SegmentFullException extends IOException {
     private static final long serialVersionUID = 1L;

@@ -4,35 +4,40 @@ import java.nio.ByteBuffer;
 import java.util.function.Predicate;
 
 /**
- * Sets the header fields that are known only when a batch is appended. Stateless; each thread has
- * its own buffer.
+ * Rewrites batch header fields, such as those assigned on append. Thread-safe; the scratch buffer
+ * is thread-local.
  */
 public final class BatchPatch {
-  /** A direct buffer, so that the file system needs no copy. */
+  /** Direct, to avoid an extra copy when it is written to a file. */
   private static final ThreadLocal<ByteBuffer> SCRATCH =
       ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(64 * 1024));
 
   private BatchPatch() {}
 
-  /** Throws an exception if the bytes are not exactly one batch. */
-  public static void requireWhole(ByteBuffer batch) {
+  /**
+   * Checks that the buffer contains exactly one batch. Does not verify the checksum.
+   *
+   * @throws IllegalArgumentException if it does not
+   */
+  public static void requireSingleBatch(ByteBuffer batch) {
     int sizeBytes;
     try {
       sizeBytes = BatchFormat.sizeBytesAt(batch, batch.position());
     } catch (CorruptBatchException e) {
-      throw new IllegalArgumentException("not a batch", e);
+      throw new IllegalArgumentException("invalid batch header", e);
     }
     if (sizeBytes != batch.remaining()) {
       throw new IllegalArgumentException(
-          "not one batch: sizeBytes=%d of %d".formatted(sizeBytes, batch.remaining()));
+          "expected exactly one batch: batchBytes=%d bufferBytes=%d"
+              .formatted(sizeBytes, batch.remaining()));
     }
   }
 
   /**
-   * Returns a copy of the batch with its base offset and epoch; valid until this thread's next
-   * call.
+   * Returns a copy of the batch with the given base offset and leader epoch. The copy is valid only
+   * until the same thread calls this method again.
    */
-  public static ByteBuffer patched(
+  public static ByteBuffer withOffsetAndEpoch(
       ByteBuffer batch, int sizeBytes, long baseOffset, int leaderEpoch) {
     ByteBuffer scratch = SCRATCH.get();
     if (scratch.capacity() < sizeBytes) {
@@ -46,39 +51,40 @@ public final class BatchPatch {
   }
 
   /**
-   * Returns a copy of a batch whose records all have this time. Readers then ignore the times in
-   * the records, so these stay as they are, also compressed. Unlike Kafka, this sets the first
-   * time, too: searches by time look at it.
+   * Returns a copy of the batch with the given log append time. Readers then ignore the per-record
+   * timestamps, so the records need not be rewritten or decompressed. Unlike Kafka, this also sets
+   * the base timestamp, because timestamp lookups use it.
    */
-  public static ByteBuffer withAppendTime(ByteBuffer batch, long timeMs) {
+  public static ByteBuffer withLogAppendTime(ByteBuffer batch, long timeMs) {
     ByteBuffer copy = ByteBuffer.allocate(batch.remaining()).put(batch.duplicate()).flip();
     copy.putShort(
         BatchFormat.ATTRIBUTES,
-        (short) (copy.getShort(BatchFormat.ATTRIBUTES) | BatchFormat.APPEND_TIME_FLAG));
+        (short) (copy.getShort(BatchFormat.ATTRIBUTES) | BatchFormat.LOG_APPEND_TIME_FLAG));
     copy.putLong(BatchFormat.BASE_TIMESTAMP, timeMs).putLong(BatchFormat.MAX_TIMESTAMP, timeMs);
     return copy.putInt(BatchFormat.CRC, RecordBatch.checksum(copy, 0, copy.limit()));
   }
 
   /**
-   * Returns whole batches, of which the chosen ones keep only their offsets, as after a compaction.
-   * Works in place unless the buffer is read-only.
+   * Replaces each matching batch with an empty batch that covers the same offsets, as a compaction
+   * would, and returns all batches. Works in place unless the buffer is read-only.
    */
-  public static ByteBuffer blanked(ByteBuffer batches, Predicate<RecordBatch> isChosen) {
+  public static ByteBuffer stripRecords(ByteBuffer batches, Predicate<RecordBatch> shouldStrip) {
     ByteBuffer out =
         batches.isReadOnly() ? ByteBuffer.allocate(batches.remaining()) : batches.slice();
-    int at = 0;
-    for (RecordBatch batch : RecordBatches.in(batches)) {
-      boolean isBlank = isChosen.test(batch);
-      int sizeBytes = isBlank ? BatchFormat.HEADER_BYTES : batch.sizeBytes();
-      out.put(at, batch.bytes(), 0, sizeBytes);
-      if (isBlank) {
-        out.putInt(at + BatchFormat.LENGTH, sizeBytes - BatchFormat.LENGTH_OVERHEAD);
-        out.putShort(at + BatchFormat.ATTRIBUTES, (short) 0)
-            .putInt(at + BatchFormat.RECORD_COUNT, 0);
-        out.putInt(at + BatchFormat.CRC, RecordBatch.checksum(out, at, at + sizeBytes));
+    int position = 0;
+    for (RecordBatch batch : RecordBatches.iterate(batches)) {
+      boolean strip = shouldStrip.test(batch);
+      int sizeBytes = strip ? BatchFormat.HEADER_BYTES : batch.sizeBytes();
+      out.put(position, batch.bytes(), 0, sizeBytes);
+      if (strip) {
+        out.putInt(position + BatchFormat.LENGTH, sizeBytes - BatchFormat.LOG_OVERHEAD);
+        out.putShort(position + BatchFormat.ATTRIBUTES, (short) 0)
+            .putInt(position + BatchFormat.RECORD_COUNT, 0);
+        out.putInt(
+            position + BatchFormat.CRC, RecordBatch.checksum(out, position, position + sizeBytes));
       }
-      at += sizeBytes;
+      position += sizeBytes;
     }
-    return out.slice(0, at);
+    return out.slice(0, position);
   }
 }

@@ -6,8 +6,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
- * Walks over the batches of a segment's file by their headers, without reading the records. Has one
- * owner. The results are unverified, except those of {@link #readBatch}.
+ * Iterates over the batch headers of a segment file without decoding records. Only {@link
+ * #readBatch} verifies checksums; all other results are unverified. Not thread-safe.
  */
 public final class BatchScanner {
   private static final int CHUNK_BYTES = 64 * 1024;
@@ -19,7 +19,7 @@ public final class BatchScanner {
   private long chunkPositionBytes;
   private long nextPositionBytes;
   private long positionBytes;
-  private int header;
+  private int headerPosition;
   private int sizeBytes;
 
   public BatchScanner(DiskFile file, Path path, long startBytes, long endBytes) {
@@ -30,29 +30,29 @@ public final class BatchScanner {
   }
 
   /**
-   * Goes to the next batch.
+   * Advances to the next batch.
    *
-   * @return false at the end
-   * @throws CorruptBatchException if the bytes are not whole batches
+   * @return false if there are no more batches
+   * @throws CorruptBatchException if the header is invalid or the batch is truncated
    */
   public boolean next() throws IOException {
     positionBytes = nextPositionBytes;
     if (positionBytes >= endBytes) {
       return false;
     }
-    long inChunk = positionBytes - chunkPositionBytes;
-    if (inChunk < 0 || inChunk + BatchFormat.HEADER_BYTES > chunk.limit()) {
-      fill();
-      inChunk = 0;
+    long positionInChunk = positionBytes - chunkPositionBytes;
+    if (positionInChunk < 0 || positionInChunk + BatchFormat.HEADER_BYTES > chunk.limit()) {
+      readChunk();
+      positionInChunk = 0;
     }
-    header = (int) inChunk;
+    headerPosition = (int) positionInChunk;
     try {
-      sizeBytes = BatchFormat.sizeBytesAt(chunk, header);
+      sizeBytes = BatchFormat.sizeBytesAt(chunk, headerPosition);
       if (sizeBytes == 0 || sizeBytes > endBytes - positionBytes) {
-        throw new CorruptBatchException("the file ends inside a batch");
+        throw new CorruptBatchException("the batch is truncated");
       }
     } catch (CorruptBatchException e) {
-      throw e.at(path, positionBytes);
+      throw e.withLocation(path, positionBytes);
     }
     nextPositionBytes = positionBytes + sizeBytes;
     return true;
@@ -67,23 +67,23 @@ public final class BatchScanner {
   }
 
   public long baseOffset() {
-    return chunk.getLong(header + BatchFormat.BASE_OFFSET);
+    return chunk.getLong(headerPosition + BatchFormat.BASE_OFFSET);
   }
 
   public long lastOffset() {
-    return baseOffset() + chunk.getInt(header + BatchFormat.LAST_OFFSET_DELTA);
+    return baseOffset() + chunk.getInt(headerPosition + BatchFormat.LAST_OFFSET_DELTA);
   }
 
-  /** The time of the batch's first record. */
+  /** Returns the timestamp of the first record in the current batch. */
   public long baseTimestampMs() {
-    return chunk.getLong(header + BatchFormat.BASE_TIMESTAMP);
+    return chunk.getLong(headerPosition + BatchFormat.BASE_TIMESTAMP);
   }
 
   public long maxTimestampMs() {
-    return chunk.getLong(header + BatchFormat.MAX_TIMESTAMP);
+    return chunk.getLong(headerPosition + BatchFormat.MAX_TIMESTAMP);
   }
 
-  /** Reads the whole batch and verifies its checksum. */
+  /** Reads the entire current batch and verifies its checksum. */
   public RecordBatch readBatch() throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(sizeBytes);
     file.read(bytes, positionBytes);
@@ -92,11 +92,11 @@ public final class BatchScanner {
       batch.verifyChecksum();
       return batch;
     } catch (CorruptBatchException e) {
-      throw e.at(path, positionBytes);
+      throw e.withLocation(path, positionBytes);
     }
   }
 
-  private void fill() throws IOException {
+  private void readChunk() throws IOException {
     chunk.clear();
     chunk.limit((int) Math.min(CHUNK_BYTES, endBytes - positionBytes));
     file.read(chunk, positionBytes);

@@ -2,39 +2,42 @@ package io.ottla.storage.record;
 
 import java.util.List;
 
-/** The result of {@link BatchValidator} for the bytes that a client sent as a record batch. */
+/** The result of validating a client's record batch with {@link BatchValidator}. */
 public sealed interface BatchValidationResult {
   /**
-   * The bytes are one batch that every reader can decode.
+   * The input is a single batch that every reader can decode.
    *
    * @param recordCount the number of records, at least 1
-   * @param eventBytes the total size of all keys, values and headers, uncompressed
+   * @param eventBytes the total uncompressed size of all keys, values and headers
    */
-  record Sound(int recordCount, long eventBytes) implements BatchValidationResult {}
+  record Valid(int recordCount, long eventBytes) implements BatchValidationResult {}
 
   /**
-   * The batch may not be stored.
+   * The batch must be rejected.
    *
-   * @param recordIndexes the positions of bad records in their batch, in order: the first one, or
-   *     the first thousand without a key. Empty if the fault is not one of a record
-   * @param detail what is wrong, for people
+   * @param recordIndexes the ascending indexes of invalid records: either the first invalid record,
+   *     or up to 1,000 records without a key. Empty if the error is not specific to a record
+   * @param message a human-readable description of the error
    */
-  record Refused(Fault fault, List<Integer> recordIndexes, String detail)
+  record Invalid(Reason reason, List<Integer> recordIndexes, String message)
       implements BatchValidationResult {}
 
-  /** The kinds of faults. Clients react to each in another way. */
-  enum Fault {
-    /** The bytes are not exactly one batch of version 2 with well-formed records. */
+  /** The reason for a rejection, which determines the error that the client receives. */
+  enum Reason {
+    /** The input is not exactly one v2 batch of well-formed records. */
     MALFORMED,
-    /** The checksum does not fit. The bytes may have changed on their way, so a retry may help. */
-    WRONG_CHECKSUM,
-    /** The batch, one of its records, or its uncompressed records are too large. */
+    /**
+     * The checksum does not match. The batch may have been corrupted in transit, so a retry may
+     * succeed.
+     */
+    CHECKSUM_MISMATCH,
+    /** The batch, its uncompressed content or a single record exceeds a size limit. */
     TOO_LARGE,
-    /** The rules do not allow the codec, or it is unknown or cannot be loaded. */
-    COMPRESSION_REFUSED,
-    /** The batch has the time of its appending, or a record has an impossible time. */
-    WRONG_TIME,
-    /** A record has no key, and the rules require one. */
+    /** The codec is unknown, is not allowed, or cannot be loaded. */
+    UNSUPPORTED_COMPRESSION,
+    /** The client set the log append time flag, or a record has an invalid timestamp. */
+    INVALID_TIMESTAMP,
+    /** A record has no key, but keys are required. */
     KEY_MISSING
   }
 }

@@ -1,8 +1,8 @@
 package io.ottla.storage.record;
 
-import io.ottla.storage.record.BatchValidationResult.Fault;
-import io.ottla.storage.record.BatchValidationResult.Refused;
-import io.ottla.storage.record.BatchValidationResult.Sound;
+import io.ottla.storage.record.BatchValidationResult.Invalid;
+import io.ottla.storage.record.BatchValidationResult.Reason;
+import io.ottla.storage.record.BatchValidationResult.Valid;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -10,14 +10,15 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks a record batch that a client has built, in one pass and without an object per record. A
- * batch that passes can be decoded by every reader, here and in Kafka's clients. Stateless; any
- * thread may check. Only a few compressed batches are checked at once, and others wait.
+ * Validates a client's record batch in a single pass, without allocating per record. A valid batch
+ * can be decoded by both the server and Kafka clients.
+ *
+ * <p>Thread-safe. Only a few batches are decompressed concurrently; further callers block.
  */
 public final class BatchValidator {
   private static final int KNOWN_ATTRIBUTES =
       BatchFormat.COMPRESSION_MASK
-          | BatchFormat.APPEND_TIME_FLAG
+          | BatchFormat.LOG_APPEND_TIME_FLAG
           | BatchFormat.TRANSACTIONAL_FLAG
           | BatchFormat.CONTROL_FLAG;
 
@@ -32,126 +33,137 @@ public final class BatchValidator {
   }
 
   /**
-   * The rules of the receiver of a batch.
+   * The constraints that a batch must satisfy.
    *
-   * @param keysRequired whether each record needs a key, as in a compacted topic
-   * @param maxRecordBytes the most bytes of key, value and headers of one record
-   * @param maxBatchBytes the size of the largest batch as it is sent
+   * @param keysRequired whether every record must have a key, as in a compacted topic
+   * @param maxRecordBytes the maximum combined size of a record's key, value and headers
+   * @param maxBatchBytes the maximum size of the batch as sent, after any compression
    * @param zstdAllowed whether the batch may be compressed with zstd
    */
   public record Rules(
       boolean keysRequired, int maxRecordBytes, int maxBatchBytes, boolean zstdAllowed) {}
 
   /**
-   * Checks everything between position and limit, which do not change. If only the header's largest
-   * time is wrong, this method sets it and the checksum in {@code batch}. So the bytes must be
-   * writable, and nobody else may use them yet.
+   * Validates the remaining bytes of a buffer, without changing its position or limit. If the only
+   * defect is a wrong {@code maxTimestamp} in the header, corrects it and the checksum in place.
+   * The buffer must therefore be writable and not yet shared.
    *
-   * @param batch the bytes that a client sent; null if it sent none
+   * @param batch the bytes sent by the client, or null if it sent none
    */
-  public static BatchValidationResult check(@Nullable ByteBuffer batch, Rules rules) {
+  public static BatchValidationResult validate(@Nullable ByteBuffer batch, Rules rules) {
     if (batch == null || !batch.hasRemaining()) {
-      return refused(Fault.MALFORMED, "there is no batch");
+      return invalid(Reason.MALFORMED, "the record batch is missing");
     }
-    return new BatchValidator(batch.slice(), rules).run();
+    return new BatchValidator(batch.slice(), rules).validateBatch();
   }
 
-  private BatchValidationResult run() {
-    Refused refused = header();
-    if (refused != null) {
-      return refused;
+  private BatchValidationResult validateBatch() {
+    Invalid error = validateHeader();
+    if (error != null) {
+      return error;
     }
     Compression compression = COMPRESSIONS[attributes() & BatchFormat.COMPRESSION_MASK];
-    ByteBuffer stored =
+    ByteBuffer payload =
         bytes.slice(BatchFormat.HEADER_BYTES, bytes.limit() - BatchFormat.HEADER_BYTES);
     if (compression == Compression.NONE) {
-      return records(stored);
+      return validateRecords(payload);
     }
-    GrowingBytes scratch = ScratchBytes.take();
+    GrowableBuffer scratch = ScratchBufferPool.acquire();
     try {
-      Codec.of(compression).decompress(stored, scratch);
-      return records(scratch.view());
+      Codec.of(compression).decompress(payload, scratch);
+      return validateRecords(scratch.view());
     } catch (CorruptBatchException.TooLarge e) {
-      return refused(Fault.TOO_LARGE, e.getMessage());
+      return invalid(Reason.TOO_LARGE, e.getMessage());
     } catch (CorruptBatchException e) {
-      return refused(Fault.MALFORMED, e.getMessage());
+      return invalid(Reason.MALFORMED, e.getMessage());
     } finally {
-      ScratchBytes.giveBack(scratch);
+      ScratchBufferPool.release(scratch);
     }
   }
 
-  private @Nullable Refused header() {
+  private @Nullable Invalid validateHeader() {
     int sizeBytes = bytes.limit();
     if (sizeBytes > BatchFormat.MAGIC
         && bytes.get(BatchFormat.MAGIC) != BatchFormat.CURRENT_MAGIC) {
-      return refused(Fault.MALFORMED, "the version is " + bytes.get(BatchFormat.MAGIC) + ", not 2");
+      return invalid(
+          Reason.MALFORMED,
+          "unsupported record batch version " + bytes.get(BatchFormat.MAGIC) + ", expected 2");
     }
     if (sizeBytes < BatchFormat.HEADER_BYTES
-        || bytes.getInt(BatchFormat.LENGTH) != sizeBytes - BatchFormat.LENGTH_OVERHEAD) {
-      return refused(Fault.MALFORMED, "%d bytes are not one batch".formatted(sizeBytes));
+        || bytes.getInt(BatchFormat.LENGTH) != sizeBytes - BatchFormat.LOG_OVERHEAD) {
+      return invalid(
+          Reason.MALFORMED,
+          "the %d bytes received are not exactly one record batch".formatted(sizeBytes));
     }
     if (sizeBytes > rules.maxBatchBytes()) {
-      return refused(
-          Fault.TOO_LARGE,
-          "the batch has %d bytes, at most %d are taken"
+      return invalid(
+          Reason.TOO_LARGE,
+          "the batch has %d bytes, which exceeds the limit of %d"
               .formatted(sizeBytes, rules.maxBatchBytes()));
     }
     if (bytes.getInt(BatchFormat.CRC) != RecordBatch.checksum(bytes, 0, sizeBytes)) {
-      return refused(Fault.WRONG_CHECKSUM, "the checksum does not fit");
+      return invalid(Reason.CHECKSUM_MISMATCH, "the batch checksum does not match");
     }
-    Refused refused = kind();
-    return refused == null ? numbers() : refused;
+    Invalid error = validateAttributes();
+    return error == null ? validateCountAndProducer() : error;
   }
 
-  /** Checks what the attributes say about the batch. */
-  private @Nullable Refused kind() {
+  /** Validates the flags and the compression type. Returns null if they are valid. */
+  private @Nullable Invalid validateAttributes() {
     int attributes = attributes();
-    int codec = attributes & BatchFormat.COMPRESSION_MASK;
+    int codecId = attributes & BatchFormat.COMPRESSION_MASK;
     if ((attributes & ~KNOWN_ATTRIBUTES) != 0 || (attributes & BatchFormat.CONTROL_FLAG) != 0) {
-      return refused(Fault.MALFORMED, "clients may not set attributes %04x".formatted(attributes));
+      return invalid(
+          Reason.MALFORMED,
+          "batch attributes %04x contain flags that clients must not set".formatted(attributes));
     }
-    if (codec >= COMPRESSIONS.length
-        || (COMPRESSIONS[codec] == Compression.ZSTD && !rules.zstdAllowed())
-        || (codec != 0 && !COMPRESSIONS[codec].isAvailable())) {
-      return refused(Fault.COMPRESSION_REFUSED, "codec " + codec + " is not taken");
+    if (codecId >= COMPRESSIONS.length
+        || (COMPRESSIONS[codecId] == Compression.ZSTD && !rules.zstdAllowed())
+        || (codecId != 0 && !COMPRESSIONS[codecId].isAvailable())) {
+      return invalid(
+          Reason.UNSUPPORTED_COMPRESSION, "compression type " + codecId + " is not supported");
     }
 
-    if ((attributes & BatchFormat.APPEND_TIME_FLAG) != 0) {
-      return refused(Fault.WRONG_TIME, "the batch has the time of its appending");
+    if ((attributes & BatchFormat.LOG_APPEND_TIME_FLAG) != 0) {
+      return invalid(
+          Reason.INVALID_TIMESTAMP, "clients must not set the timestamp type to LogAppendTime");
     }
     return null;
   }
 
   /**
-   * Checks the counts and the producer. Without a producer's id, its epoch and sequence mean
-   * nothing: some clients send zeros there.
+   * Validates the record count and the producer fields. The epoch and sequence are ignored if there
+   * is no producer id, because some clients send zeros in that case.
    */
-  private @Nullable Refused numbers() {
+  private @Nullable Invalid validateCountAndProducer() {
     int count = bytes.getInt(BatchFormat.RECORD_COUNT);
     int lastOffsetDelta = bytes.getInt(BatchFormat.LAST_OFFSET_DELTA);
     if (count < 1 || lastOffsetDelta != count - 1) {
-      return refused(
-          Fault.MALFORMED, "%d records end at offset %d".formatted(count, lastOffsetDelta));
+      return invalid(
+          Reason.MALFORMED,
+          "invalid record count %d for last offset delta %d".formatted(count, lastOffsetDelta));
     }
     long producerId = bytes.getLong(BatchFormat.PRODUCER_ID);
     short epoch = bytes.getShort(BatchFormat.PRODUCER_EPOCH);
     int sequence = bytes.getInt(BatchFormat.BASE_SEQUENCE);
     if (producerId < -1 || (producerId >= 0 && (epoch < 0 || sequence < 0))) {
-      return refused(
-          Fault.MALFORMED,
-          "producer %d has epoch %d and sequence %d".formatted(producerId, epoch, sequence));
+      return invalid(
+          Reason.MALFORMED,
+          "invalid producer fields: producerId=%d epoch=%d sequence=%d"
+              .formatted(producerId, epoch, sequence));
     }
     return null;
   }
 
-  private BatchValidationResult records(ByteBuffer plain) {
-    RecordWalk walk = new RecordWalk(plain, bytes.getLong(BatchFormat.BASE_TIMESTAMP), rules);
-    BatchValidationResult verdict = walk.check(bytes.getInt(BatchFormat.RECORD_COUNT));
-    if (verdict instanceof Sound && walk.maxTimestampMs() != maxTimestampMs()) {
-      bytes.putLong(BatchFormat.MAX_TIMESTAMP, walk.maxTimestampMs());
+  private BatchValidationResult validateRecords(ByteBuffer uncompressed) {
+    RecordValidator validator =
+        new RecordValidator(uncompressed, bytes.getLong(BatchFormat.BASE_TIMESTAMP), rules);
+    BatchValidationResult result = validator.validate(bytes.getInt(BatchFormat.RECORD_COUNT));
+    if (result instanceof Valid && validator.maxTimestampMs() != maxTimestampMs()) {
+      bytes.putLong(BatchFormat.MAX_TIMESTAMP, validator.maxTimestampMs());
       bytes.putInt(BatchFormat.CRC, RecordBatch.checksum(bytes, 0, bytes.limit()));
     }
-    return verdict;
+    return result;
   }
 
   private long maxTimestampMs() {
@@ -162,47 +174,47 @@ public final class BatchValidator {
     return bytes.getShort(BatchFormat.ATTRIBUTES) & 0xffff;
   }
 
-  private static Refused refused(Fault fault, String detail) {
-    return new Refused(fault, List.of(), detail);
+  private static Invalid invalid(Reason reason, String message) {
+    return new Invalid(reason, List.of(), message);
   }
 
   /**
-   * Lends buffers for decompressed records that are only looked at. Each may grow to {@link
-   * RecordBatch#MAX_UNCOMPRESSED_BYTES}, so there are at most four, and fewer on a small heap.
-   * Thread-safe.
+   * A pool of temporary decompression buffers. Each may grow to {@link
+   * RecordBatch#MAX_UNCOMPRESSED_BYTES}, so there are at most four, and fewer with a small heap or
+   * few processors. Thread-safe.
    */
-  private static final class ScratchBytes {
-    /** The part of the heap that all buffers together may take: one of so many. */
-    private static final long PART_OF_HEAP = 6;
+  private static final class ScratchBufferPool {
+    /** The pool's memory budget is the maximum heap size divided by this value. */
+    private static final long HEAP_DIVISOR = 6;
 
-    private static final int MOST =
+    private static final int MAX_BUFFERS =
         Math.clamp(
-            Runtime.getRuntime().maxMemory() / PART_OF_HEAP / RecordBatch.MAX_UNCOMPRESSED_BYTES,
+            Runtime.getRuntime().maxMemory() / HEAP_DIVISOR / RecordBatch.MAX_UNCOMPRESSED_BYTES,
             1,
             Math.min(4, Runtime.getRuntime().availableProcessors()));
 
     private static final int INITIAL_BYTES = 64 * 1024;
 
-    /** Larger buffers are not kept. */
-    private static final int KEPT_BYTES = 4 << 20;
+    /** Larger buffers are discarded on release. */
+    private static final int MAX_POOLED_BYTES = 4 << 20;
 
-    private static final Semaphore PERMITS = new Semaphore(MOST);
-    private static final ConcurrentLinkedDeque<GrowingBytes> IDLE = new ConcurrentLinkedDeque<>();
+    private static final Semaphore PERMITS = new Semaphore(MAX_BUFFERS);
+    private static final ConcurrentLinkedDeque<GrowableBuffer> IDLE = new ConcurrentLinkedDeque<>();
 
-    private ScratchBytes() {}
+    private ScratchBufferPool() {}
 
-    /** Returns an empty buffer; waits while all are lent. Each is lent for one batch only. */
-    static GrowingBytes take() {
+    /** Returns an empty buffer, blocking while all are in use. Hold it for one batch only. */
+    static GrowableBuffer acquire() {
       PERMITS.acquireUninterruptibly();
-      GrowingBytes idle = IDLE.pollFirst();
-      return idle == null
-          ? new GrowingBytes(INITIAL_BYTES, RecordBatch.MAX_UNCOMPRESSED_BYTES)
-          : idle;
+      GrowableBuffer pooled = IDLE.pollFirst();
+      return pooled == null
+          ? new GrowableBuffer(INITIAL_BYTES, RecordBatch.MAX_UNCOMPRESSED_BYTES)
+          : pooled;
     }
 
-    /** Takes a buffer back, whose bytes are no longer used. */
-    static void giveBack(GrowingBytes scratch) {
-      if (scratch.array().length <= KEPT_BYTES) {
+    /** Returns a buffer to the pool. The caller must not access its content afterwards. */
+    static void release(GrowableBuffer scratch) {
+      if (scratch.array().length <= MAX_POOLED_BYTES) {
         scratch.setLength(0);
         IDLE.addFirst(scratch);
       }

@@ -3,11 +3,11 @@ package io.ottla.storage.record;
 import java.nio.ByteBuffer;
 
 /**
- * Compresses and decompresses the records part of a batch, in the framing that Kafka's clients use.
- * Thread-safe; state that an algorithm keeps between calls is per thread.
+ * Compresses and decompresses the records of a batch, using the same framing as Kafka clients.
+ * Thread-safe; any state kept between calls is thread-local.
  */
 sealed interface Codec permits PlainCodec, GzipCodec, SnappyCodec, Lz4Codec, ZstdCodec {
-  /** Returns the codec of a compression. */
+  /** Returns the codec for a compression type. */
   static Codec of(Compression compression) {
     return switch (compression) {
       case NONE -> PlainCodec.INSTANCE;
@@ -18,28 +18,30 @@ sealed interface Codec permits PlainCodec, GzipCodec, SnappyCodec, Lz4Codec, Zst
     };
   }
 
-  /** Appends the compressed form of {@code source[start, start + length)} to {@code target}. */
-  void compress(byte[] source, int start, int length, GrowingBytes target);
+  /** Compresses {@code source[start, start + length)} and appends the result to {@code target}. */
+  void compress(byte[] source, int start, int length, GrowableBuffer target);
 
   /**
-   * Appends the decompressed form of all of {@code source}, whose position does not change. Memory
-   * grows with the actual output, never with the size that a header claims.
+   * Decompresses the remaining bytes of {@code source} into {@code target}, without changing the
+   * source position. Memory usage grows with the actual output, never with a size declared in a
+   * header.
    *
    * @param target an empty buffer
    * @throws CorruptBatchException.TooLarge if the output exceeds the target's limit
-   * @throws CorruptBatchException if the bytes are not in this codec's format
+   * @throws CorruptBatchException if the input is not valid for this codec
    */
-  void decompress(ByteBuffer source, GrowingBytes target) throws CorruptBatchException;
+  void decompress(ByteBuffer source, GrowableBuffer target) throws CorruptBatchException;
 
   /**
-   * Decompresses all of {@code source} for readers that keep the result. It is in memory of its
-   * own, at most twice its size, or in {@code source} itself.
+   * Decompresses the remaining bytes of {@code source} into a buffer that the caller may retain.
+   * The result is either a view of {@code source}, or backed by a new array of at most twice its
+   * size.
    *
-   * @throws CorruptBatchException as the other method does
+   * @throws CorruptBatchException if the input is invalid, or the output exceeds {@code limitBytes}
    */
   default ByteBuffer decompress(ByteBuffer source, int limitBytes) throws CorruptBatchException {
-    GrowingBytes plain = new GrowingBytes(0, limitBytes);
-    decompress(source, plain);
-    return plain.toKeep();
+    GrowableBuffer uncompressed = new GrowableBuffer(0, limitBytes);
+    decompress(source, uncompressed);
+    return uncompressed.toTrimmedBuffer();
   }
 }

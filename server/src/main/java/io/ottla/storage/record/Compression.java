@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The codecs of a record batch, with Kafka's ids. */
+/** The compression types of a record batch, with their Kafka ids. */
 public enum Compression {
   @JsonProperty("none")
   NONE(0),
@@ -30,16 +30,16 @@ public enum Compression {
   }
 
   /**
-   * Returns whether this process can load the codec. Three codecs are native libraries, which are
-   * unpacked into a directory for temporary files and loaded from there. Tried once.
+   * Returns whether this process can load the codec. Snappy, LZ4 and zstd use native libraries that
+   * are extracted to a temporary directory. Loading is attempted only once.
    */
   public boolean isAvailable() {
-    return LoadedCodecs.COMPRESSIONS.contains(this);
+    return LoadedCodecs.AVAILABLE.contains(this);
   }
 
-  /** The codecs that this process can load. */
+  /** Returns the compression types whose codecs this process can load. */
   public static Set<Compression> available() {
-    return Collections.unmodifiableSet(LoadedCodecs.COMPRESSIONS);
+    return Collections.unmodifiableSet(LoadedCodecs.AVAILABLE);
   }
 
   /** Returns this codec, or {@link #NONE} if this process cannot load it. */
@@ -47,35 +47,41 @@ public enum Compression {
     return isAvailable() ? this : NONE;
   }
 
-  /** The codecs that were tried. Programs that need none do not need a logger either. */
+  /**
+   * Lazy holder of the available codecs. Also holds the logger, so that programs that use no codec
+   * do not initialize logging.
+   */
   private static final class LoadedCodecs {
     private static final Logger LOG = LoggerFactory.getLogger(Compression.class);
-    private static final Set<Compression> COMPRESSIONS =
+    private static final Set<Compression> AVAILABLE =
         Arrays.stream(values())
-            .filter(Compression::works)
+            .filter(Compression::passesSelfTest)
             .collect(Collectors.toCollection(() -> EnumSet.noneOf(Compression.class)));
   }
 
-  private boolean works() {
+  private boolean passesSelfTest() {
     try {
-      byte[] plain = new byte[256];
-      GrowingBytes compressed = new GrowingBytes(0, 2 * plain.length);
+      byte[] uncompressed = new byte[256];
+      GrowableBuffer compressed = new GrowableBuffer(0, 2 * uncompressed.length);
       Codec codec = Codec.of(this);
-      codec.compress(plain, 0, plain.length, compressed);
-      return codec.decompress(compressed.view(), plain.length).remaining() == plain.length;
+      codec.compress(uncompressed, 0, uncompressed.length, compressed);
+      return codec.decompress(compressed.view(), uncompressed.length).remaining()
+          == uncompressed.length;
     } catch (CorruptBatchException | RuntimeException | LinkageError e) {
       LoadedCodecs.LOG.error(
-          "codec cannot be loaded, its topics are written uncompressed: compression={}", this, e);
+          "failed to load codec, topics that use it are written uncompressed: compression={}",
+          this,
+          e);
       return false;
     }
   }
 
-  /** Returns the codec as settings write it, such as {@code lz4}. */
-  public String text() {
+  /** Returns the name used in settings, such as {@code lz4}. */
+  public String configName() {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  /** The value of the lowest three bits of a batch's attributes. */
+  /** Returns the id stored in the lowest three bits of the batch attributes. */
   public int id() {
     return id;
   }

@@ -4,64 +4,65 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Signals that bytes are not a record batch: they are damaged, cut short, or hostile. The message
- * says what is wrong and, for stored bytes, in which file and where. No part of the batch may be
- * served.
+ * Thrown when data is not a valid record batch, because it is corrupt, truncated or malicious. The
+ * message describes the problem and, for stored data, gives the file and position. No part of the
+ * batch may be served.
  */
 public sealed class CorruptBatchException extends IOException {
   private static final long serialVersionUID = 1L;
-  private static final long NOWHERE = -1;
+  private static final long UNKNOWN_POSITION = -1;
 
   private final long positionBytes;
 
-  public CorruptBatchException(String fact) {
-    super(fact);
-    this.positionBytes = NOWHERE;
+  public CorruptBatchException(String message) {
+    super(message);
+    this.positionBytes = UNKNOWN_POSITION;
   }
 
-  public CorruptBatchException(String fact, Throwable cause) {
-    this(fact, cause, NOWHERE);
+  public CorruptBatchException(String message, Throwable cause) {
+    this(message, cause, UNKNOWN_POSITION);
   }
 
-  private CorruptBatchException(String fact, Throwable cause, long positionBytes) {
-    super(fact, cause);
+  private CorruptBatchException(String message, Throwable cause, long positionBytes) {
+    super(message, cause);
     this.positionBytes = positionBytes;
   }
 
   /**
-   * Returns an exception with the same fact and the place where the bytes are stored. Clients get
-   * the message, so it names only the file and its partition's directory.
+   * Wraps this exception, adding the file and position of the batch. The message reaches clients,
+   * so it includes only the file name and the partition directory.
    */
-  public CorruptBatchException at(Path file, long positionBytes) {
-    Path shown = file.subpath(Math.max(0, file.getNameCount() - 2), file.getNameCount());
+  public CorruptBatchException withLocation(Path file, long positionBytes) {
+    Path shortPath = file.subpath(Math.max(0, file.getNameCount() - 2), file.getNameCount());
     return new CorruptBatchException(
-        "damaged batch: file=%s positionBytes=%d: %s".formatted(shown, positionBytes, getMessage()),
+        "corrupt batch: file=%s positionBytes=%d: %s"
+            .formatted(shortPath, positionBytes, getMessage()),
         this,
         positionBytes);
   }
 
-  /** Returns an exception with the same fact and the requested offset. */
-  public CorruptBatchException forOffset(long offset) {
+  /** Wraps this exception, adding the requested offset to the message. */
+  public CorruptBatchException withOffset(long offset) {
     return new CorruptBatchException(
         "%s (offset=%d)".formatted(getMessage(), offset), this, positionBytes);
   }
 
-  /** Returns whether the position of the damage in a segment's file is known. */
+  /** Returns whether the position of the corruption in the segment file is known. */
   public boolean hasPosition() {
-    return positionBytes != NOWHERE;
+    return positionBytes != UNKNOWN_POSITION;
   }
 
-  /** The position of the damage in its file; -1 if it is not known. */
+  /** Returns the position of the corruption in the segment file, or -1 if it is unknown. */
   public long positionBytes() {
     return positionBytes;
   }
 
-  /** Signals that a batch's records take more bytes than allowed once they are decompressed. */
+  /** Thrown when the decompressed records of a batch exceed the size limit. */
   static final class TooLarge extends CorruptBatchException {
     private static final long serialVersionUID = 1L;
 
     TooLarge(int limitBytes) {
-      super("more than %d bytes of records".formatted(limitBytes));
+      super("the uncompressed records exceed %d bytes".formatted(limitBytes));
     }
   }
 }

@@ -8,43 +8,43 @@ import java.util.zip.Deflater;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 
-/** One gzip stream (RFC 1952). */
+/** The gzip codec, which stores the records as a single stream (RFC 1952). */
 enum GzipCodec implements Codec {
   INSTANCE;
 
   private static final int CHUNK_BYTES = 16 * 1024;
 
   @Override
-  public void compress(byte[] source, int start, int length, GrowingBytes target) {
-    try (GZIPOutputStream gzip = new FastestGzip(target)) {
+  public void compress(byte[] source, int start, int length, GrowableBuffer target) {
+    try (GZIPOutputStream gzip = new BestSpeedGzipStream(target)) {
       gzip.write(source, start, length);
     } catch (IOException e) {
-      throw new UncheckedIOException("writing to memory failed", e);
+      throw new UncheckedIOException("in-memory gzip compression failed", e);
     }
   }
 
   @Override
-  public void decompress(ByteBuffer source, GrowingBytes plain) throws CorruptBatchException {
+  public void decompress(ByteBuffer source, GrowableBuffer target) throws CorruptBatchException {
     byte[] compressed = new byte[source.remaining()];
     source.get(source.position(), compressed);
-    plain.reserve(Math.min(plain.roomBytes(), compressed.length * 4 + 64));
+    target.reserve(Math.min(target.remainingBytes(), compressed.length * 4 + 64));
     try (GZIPInputStream gzip =
         new GZIPInputStream(new ByteArrayInputStream(compressed), CHUNK_BYTES)) {
       byte[] chunk = new byte[CHUNK_BYTES];
       for (int count = gzip.read(chunk); count >= 0; count = gzip.read(chunk)) {
-        plain.requireRoomFor(count);
-        plain.append(chunk, 0, count);
+        target.checkLimit(count);
+        target.append(chunk, 0, count);
       }
     } catch (CorruptBatchException e) {
       throw e;
     } catch (IOException e) {
-      throw new CorruptBatchException("not gzip: " + e.getMessage(), e);
+      throw new CorruptBatchException("invalid gzip data: " + e.getMessage(), e);
     }
   }
 
-  /** A stream with the lowest level, which takes far less time than the usual one. */
-  private static final class FastestGzip extends GZIPOutputStream {
-    FastestGzip(GrowingBytes target) throws IOException {
+  /** Uses the lowest compression level, which is much faster than the default. */
+  private static final class BestSpeedGzipStream extends GZIPOutputStream {
+    BestSpeedGzipStream(GrowableBuffer target) throws IOException {
       super(target, CHUNK_BYTES);
       def.setLevel(Deflater.BEST_SPEED);
     }

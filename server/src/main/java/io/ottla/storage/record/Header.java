@@ -3,9 +3,11 @@ package io.ottla.storage.record;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One header of a record. Names may repeat within a record; their order is kept.
+ * A record header. A record may have several headers with the same name, and their order is
+ * preserved.
  *
- * @param value null is a distinct value, as in Kafka; not copied, must not be changed
+ * @param value the value; null is distinct from empty, as in Kafka. It is not copied and must not
+ *     be modified
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record Header(String name, byte @Nullable [] value) {}

@@ -10,16 +10,19 @@ import net.jpountz.xxhash.XXHash32;
 import net.jpountz.xxhash.XXHashFactory;
 
 /**
- * One LZ4 frame of independent 64 KiB blocks, the form that Kafka's clients write and require.
+ * The LZ4 codec. Writes a single frame of independent 64 KiB blocks, which is the format that Kafka
+ * clients produce and require.
  *
  * <pre>{@code
- * int magic 0x184D2204 | byte flags | byte block size | [long content size] | byte header checksum
- * then blocks: int length (highest bit: stored as it is) | bytes | [int checksum]
- * int 0 | [int content checksum]                                  numbers are little-endian
+ * header:  int magic 0x184D2204 | byte flags | byte block size | [long content size]
+ *          | byte header checksum
+ * blocks:  int length (highest bit set: uncompressed) | bytes | [int checksum]
+ * trailer: int 0 | [int content checksum]
  * }</pre>
  *
- * <p>This class writes the frame itself, over lz4-java's blocks. That library's streams allocate
- * buffers of three blocks for every batch. Source: the LZ4 frame format, 1.6.
+ * <p>Integers are little-endian. Framing is implemented here on top of the lz4-java block API,
+ * because that library's streams allocate three blocks of buffer space per batch. See the LZ4 frame
+ * format specification, version 1.6.
  */
 enum Lz4Codec implements Codec {
   INSTANCE;
@@ -28,13 +31,13 @@ enum Lz4Codec implements Codec {
   private static final int BLOCK_BYTES = 64 * 1024;
   private static final int BLOCK_64_KIB = 4 << 4;
 
-  /** The maximum number of bytes to which one byte of a block can expand. */
+  /** The maximum possible ratio of a block's uncompressed size to its compressed size. */
   private static final long MAX_EXPANSION = 255;
 
-  /** The usual maximum of this expansion; memory for it is allocated at once. */
-  private static final int LIKELY_EXPANSION = 5;
+  /** A ratio that typical data does not exceed, used to preallocate the output. */
+  private static final int ESTIMATED_EXPANSION = 5;
 
-  private static final int STORED = 0x8000_0000;
+  private static final int UNCOMPRESSED_BLOCK = 0x8000_0000;
   private static final int VERSION_1 = 0x40;
   private static final int INDEPENDENT_BLOCKS = 0x20;
   private static final int BLOCK_CHECKSUM = 0x10;
@@ -48,23 +51,23 @@ enum Lz4Codec implements Codec {
   private static final XXHash32 HASH = XXHashFactory.fastestInstance().hash32();
 
   @Override
-  public void compress(byte[] source, int start, int length, GrowingBytes target) {
+  public void compress(byte[] source, int start, int length, GrowableBuffer target) {
     appendInt(target, MAGIC);
-    int descriptorAt = target.length();
+    int descriptorPosition = target.length();
     target.write(VERSION_1 | INDEPENDENT_BLOCKS);
     target.write(BLOCK_64_KIB);
-    target.write(HASH.hash(target.array(), descriptorAt, 2, 0) >>> 8);
+    target.write(HASH.hash(target.array(), descriptorPosition, 2, 0) >>> 8);
     for (int from = 0; from < length; from += BLOCK_BYTES) {
       int count = Math.min(BLOCK_BYTES, length - from);
       int bound = COMPRESSOR.maxCompressedLength(count);
-      int lengthAt = target.length();
+      int lengthPosition = target.length();
       byte[] array = target.reserve(4 + bound);
-      int size = COMPRESSOR.compress(source, start + from, count, array, lengthAt + 4, bound);
+      int size = COMPRESSOR.compress(source, start + from, count, array, lengthPosition + 4, bound);
       if (size < count) {
         appendInt(target, size);
-        target.setLength(lengthAt + 4 + size);
+        target.setLength(lengthPosition + 4 + size);
       } else {
-        appendInt(target, count | STORED);
+        appendInt(target, count | UNCOMPRESSED_BLOCK);
         target.append(source, start + from, count);
       }
     }
@@ -72,76 +75,82 @@ enum Lz4Codec implements Codec {
   }
 
   @Override
-  public void decompress(ByteBuffer source, GrowingBytes plain) throws CorruptBatchException {
+  public void decompress(ByteBuffer source, GrowableBuffer target) throws CorruptBatchException {
     byte[] compressed = new byte[source.remaining()];
     source.get(source.position(), compressed);
     ByteBuffer frame = ByteBuffer.wrap(compressed).order(ByteOrder.LITTLE_ENDIAN);
-    require(frame.remaining() >= 7 && frame.getInt() == MAGIC, "no frame");
-    int descriptorAt = frame.position();
+    require(frame.remaining() >= 7 && frame.getInt() == MAGIC, "missing frame header");
+    int descriptorPosition = frame.position();
     int flags = frame.get();
-    require((flags & 0xc0) == VERSION_1, "unknown version");
-    require((flags & INDEPENDENT_BLOCKS) != 0, "blocks depend on each other");
-    require((flags & DICTIONARY) == 0, "needs a dictionary");
-    int blockCode = (frame.get() >> 4) & 0x07;
-    require(blockCode >= 4, "unknown block size");
-    int blockBytes = 1 << (8 + 2 * blockCode);
+    require((flags & 0xc0) == VERSION_1, "unsupported version");
+    require((flags & INDEPENDENT_BLOCKS) != 0, "dependent blocks are not supported");
+    require((flags & DICTIONARY) == 0, "dictionaries are not supported");
+    int blockSizeCode = (frame.get() >> 4) & 0x07;
+    require(blockSizeCode >= 4, "unsupported maximum block size");
+    int blockBytes = 1 << (8 + 2 * blockSizeCode);
     int descriptorBytes = (flags & CONTENT_SIZE) != 0 ? 10 : 2;
-    require(frame.remaining() > descriptorBytes - 2, "cut short");
-    frame.position(descriptorAt + descriptorBytes);
-    byte headerChecksum = (byte) (HASH.hash(compressed, descriptorAt, descriptorBytes, 0) >>> 8);
-    require(frame.get() == headerChecksum, "header checksum");
-    long likelyBytes = (long) LIKELY_EXPANSION * compressed.length + blockBytes;
-    plain.reserve((int) Math.min(likelyBytes, plain.roomBytes()));
-    while (decompressBlock(frame, compressed, flags, blockBytes, plain)) {
-      require(frame.remaining() >= 4, "cut short");
+    require(frame.remaining() > descriptorBytes - 2, "truncated header");
+    frame.position(descriptorPosition + descriptorBytes);
+    byte headerChecksum =
+        (byte) (HASH.hash(compressed, descriptorPosition, descriptorBytes, 0) >>> 8);
+    require(frame.get() == headerChecksum, "header checksum mismatch");
+    long estimatedBytes = (long) ESTIMATED_EXPANSION * compressed.length + blockBytes;
+    target.reserve((int) Math.min(estimatedBytes, target.remainingBytes()));
+    while (decompressBlock(frame, compressed, flags, blockBytes, target)) {
+      require(frame.remaining() >= 4, "truncated block header");
     }
     if ((flags & CONTENT_CHECKSUM) != 0) {
-      require(frame.remaining() >= 4, "cut short");
-      require(frame.getInt() == HASH.hash(plain.array(), 0, plain.length(), 0), "content checksum");
+      require(frame.remaining() >= 4, "truncated content checksum");
+      require(
+          frame.getInt() == HASH.hash(target.array(), 0, target.length(), 0),
+          "content checksum mismatch");
     }
   }
 
   /** Decompresses one block. Returns false at the end mark. */
   private static boolean decompressBlock(
-      ByteBuffer frame, byte[] compressed, int flags, int blockBytes, GrowingBytes plain)
+      ByteBuffer frame, byte[] compressed, int flags, int blockBytes, GrowableBuffer target)
       throws CorruptBatchException {
-    require(frame.remaining() >= 4, "cut short");
-    int mark = frame.getInt();
-    if (mark == 0) {
+    require(frame.remaining() >= 4, "truncated block header");
+    int blockHeader = frame.getInt();
+    if (blockHeader == 0) {
       return false;
     }
-    int size = mark & ~STORED;
+    int size = blockHeader & ~UNCOMPRESSED_BLOCK;
     int checksumBytes = (flags & BLOCK_CHECKSUM) != 0 ? 4 : 0;
-    require(size <= blockBytes && size <= frame.remaining() - checksumBytes, "block size");
-    int at = frame.position();
-    frame.position(at + size);
+    require(
+        size <= blockBytes && size <= frame.remaining() - checksumBytes, "block size out of range");
+    int blockStart = frame.position();
+    frame.position(blockStart + size);
     if (checksumBytes != 0) {
-      require(frame.getInt() == HASH.hash(compressed, at, size, 0), "block checksum");
+      require(
+          frame.getInt() == HASH.hash(compressed, blockStart, size, 0), "block checksum mismatch");
     }
-    if ((mark & STORED) != 0) {
-      plain.requireRoomFor(size);
-      plain.append(compressed, at, size);
+    if ((blockHeader & UNCOMPRESSED_BLOCK) != 0) {
+      target.checkLimit(size);
+      target.append(compressed, blockStart, size);
       return true;
     }
     try {
-      int most = (int) Math.min(blockBytes, size * MAX_EXPANSION);
-      byte[] array = plain.reserve(most);
-      int count = DECOMPRESSOR.decompress(compressed, at, size, array, plain.length(), most);
-      plain.requireRoomFor(count);
-      plain.setLength(plain.length() + count);
+      int maxBytes = (int) Math.min(blockBytes, size * MAX_EXPANSION);
+      byte[] array = target.reserve(maxBytes);
+      int count =
+          DECOMPRESSOR.decompress(compressed, blockStart, size, array, target.length(), maxBytes);
+      target.checkLimit(count);
+      target.setLength(target.length() + count);
       return true;
     } catch (LZ4Exception e) {
-      throw new CorruptBatchException("not lz4: " + e.getMessage(), e);
+      throw new CorruptBatchException("invalid lz4 data: " + e.getMessage(), e);
     }
   }
 
-  private static void require(boolean holds, String otherwise) throws CorruptBatchException {
-    if (!holds) {
-      throw new CorruptBatchException("not lz4 as expected: " + otherwise);
+  private static void require(boolean condition, String reason) throws CorruptBatchException {
+    if (!condition) {
+      throw new CorruptBatchException("invalid lz4 frame: " + reason);
     }
   }
 
-  private static void appendInt(GrowingBytes target, int value) {
+  private static void appendInt(GrowableBuffer target, int value) {
     target.write(value);
     target.write(value >>> 8);
     target.write(value >>> 16);

@@ -2,18 +2,20 @@ package io.ottla.storage.record;
 
 import java.nio.ByteBuffer;
 
-/** No compression: the bytes as they are, decompressed without a copy. */
+/**
+ * The pass-through codec for uncompressed batches. Avoids copying where the caller accepts a view.
+ */
 enum PlainCodec implements Codec {
   INSTANCE;
 
   @Override
-  public void compress(byte[] source, int start, int length, GrowingBytes target) {
+  public void compress(byte[] source, int start, int length, GrowableBuffer target) {
     target.append(source, start, length);
   }
 
   @Override
-  public void decompress(ByteBuffer source, GrowingBytes target) throws CorruptBatchException {
-    target.requireRoomFor(source.remaining());
+  public void decompress(ByteBuffer source, GrowableBuffer target) throws CorruptBatchException {
+    target.checkLimit(source.remaining());
     target.append(source);
   }
 

@@ -6,24 +6,23 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * A view on the bytes of exactly one record batch v2, as {@link BatchFormat} describes them.
- * Immutable and thread-safe as long as nobody changes the bytes.
+ * A view of exactly one v2 record batch, laid out as described in {@link BatchFormat}. Immutable
+ * and thread-safe, provided that the underlying bytes are not modified.
  *
- * <p>The method {@link #wrap} only checks that the lengths fit. Only {@link #verifyChecksum} proves
- * that the bytes are the written ones.
+ * <p>{@link #wrap} checks only that the header is consistent. Call {@link #verifyChecksum} to
+ * detect corruption.
  */
 public final class RecordBatch {
   /**
-   * The most bytes that a batch's records may take when decompressed. Neither the builder nor
-   * decoding exceeds it.
+   * The maximum uncompressed size of a batch's records, enforced when building and when decoding.
    */
   public static final int MAX_UNCOMPRESSED_BYTES = 32 * 1024 * 1024;
 
-  /** The most bytes that a stored batch may take; a longer one is treated as damage. */
+  /** The maximum size of a stored batch. A larger one is treated as corrupt. */
   public static final int MAX_BYTES = BatchFormat.MAX_BATCH_BYTES;
 
-  /** Stands for the time of appending where records have times of their own, as in Kafka. */
-  public static final long OWN_TIMES = -1;
+  /** The log append time of a batch whose records use create time, as in Kafka. */
+  public static final long NO_LOG_APPEND_TIME = -1;
 
   private static final Compression[] COMPRESSIONS = Compression.values();
 
@@ -33,23 +32,28 @@ public final class RecordBatch {
     this.bytes = bytes;
   }
 
-  /** Returns a view on {@code [position, limit)}, which must be one batch; nothing is copied. */
+  /**
+   * Wraps the remaining bytes of a buffer without copying them.
+   *
+   * @throws CorruptBatchException if they are not exactly one batch with a consistent header
+   */
   public static RecordBatch wrap(ByteBuffer bytes) throws CorruptBatchException {
     ByteBuffer view = bytes.slice();
     int size = BatchFormat.sizeBytesAt(view, 0);
     if (size == 0 || size != view.limit()) {
       throw new CorruptBatchException(
-          "a batch of %d bytes in %d bytes".formatted(size, view.limit()));
+          "batch size %d does not match buffer size %d".formatted(size, view.limit()));
     }
-    int compression = view.getShort(BatchFormat.ATTRIBUTES) & BatchFormat.COMPRESSION_MASK;
-    if (compression >= COMPRESSIONS.length) {
-      throw new CorruptBatchException("unknown compression " + compression);
+    int codecId = view.getShort(BatchFormat.ATTRIBUTES) & BatchFormat.COMPRESSION_MASK;
+    if (codecId >= COMPRESSIONS.length) {
+      throw new CorruptBatchException("unknown compression type " + codecId);
     }
     int lastOffsetDelta = view.getInt(BatchFormat.LAST_OFFSET_DELTA);
     int count = view.getInt(BatchFormat.RECORD_COUNT);
     if (lastOffsetDelta < 0 || count < 0 || count > lastOffsetDelta + 1L) {
       throw new CorruptBatchException(
-          "%d records in %d offsets".formatted(count, lastOffsetDelta + 1L));
+          "invalid record count %d for a batch of %d offsets"
+              .formatted(count, lastOffsetDelta + 1L));
     }
     return new RecordBatch(view);
   }
@@ -58,22 +62,22 @@ public final class RecordBatch {
     return bytes.getLong(BatchFormat.BASE_OFFSET);
   }
 
-  /** The last offset, inclusive. */
+  /** Returns the last offset of the batch, inclusive. */
   public long lastOffset() {
     return baseOffset() + bytes.getInt(BatchFormat.LAST_OFFSET_DELTA);
   }
 
-  /** The offset behind the last one. */
+  /** Returns the offset that follows {@link #lastOffset}. */
   public long nextOffset() {
     return lastOffset() + 1;
   }
 
-  /** The epoch of the leader that appended the batch; -1 before the append. */
+  /** Returns the epoch of the leader that appended the batch, or -1 before it is appended. */
   public int leaderEpoch() {
     return bytes.getInt(BatchFormat.LEADER_EPOCH);
   }
 
-  /** The number of records present; after compaction it may be lower than the number of offsets. */
+  /** Returns the number of records. After compaction, it may be less than the number of offsets. */
   public int recordCount() {
     return bytes.getInt(BatchFormat.RECORD_COUNT);
   }
@@ -86,32 +90,32 @@ public final class RecordBatch {
     return COMPRESSIONS[attributes() & BatchFormat.COMPRESSION_MASK];
   }
 
-  /** The first record's time. */
+  /** Returns the timestamp of the first record. */
   public long baseTimestampMs() {
     return bytes.getLong(BatchFormat.BASE_TIMESTAMP);
   }
 
-  /** The largest time of the records. */
+  /** Returns the largest record timestamp. */
   public long maxTimestampMs() {
     return bytes.getLong(BatchFormat.MAX_TIMESTAMP);
   }
 
-  /** The id of the producer that numbered the records; -1 if none did. */
+  /** Returns the id of the idempotent producer, or -1 if there is none. */
   public long producerId() {
     return bytes.getLong(BatchFormat.PRODUCER_ID);
   }
 
-  /** The epoch of the producer; -1 without a producer's id. */
+  /** Returns the producer epoch, or -1 if there is no producer id. */
   public short producerEpoch() {
     return bytes.getShort(BatchFormat.PRODUCER_EPOCH);
   }
 
-  /** The producer's number for the first record; -1 without a producer's id. */
+  /** Returns the sequence number of the first record, or -1 if there is no producer id. */
   public int baseSequence() {
     return bytes.getInt(BatchFormat.BASE_SEQUENCE);
   }
 
-  /** Returns whether the batch belongs to a transaction. None such is appended yet. */
+  /** Returns whether the batch belongs to a transaction. */
   public boolean isTransactional() {
     return (attributes() & BatchFormat.TRANSACTIONAL_FLAG) != 0;
   }
@@ -120,59 +124,62 @@ public final class RecordBatch {
     return (attributes() & BatchFormat.CONTROL_FLAG) != 0;
   }
 
-  /** Compares the stored CRC32C with the bytes. */
+  /** Verifies the stored CRC32C against the content of the batch. */
   public void verifyChecksum() throws CorruptBatchException {
     int stored = bytes.getInt(BatchFormat.CRC);
     int computed = checksum(bytes, 0, bytes.limit());
     if (stored != computed) {
       throw new CorruptBatchException(
-          "checksum is %08x, stored is %08x".formatted(computed, stored));
+          "checksum mismatch: computed %08x, stored %08x".formatted(computed, stored));
     }
   }
 
-  /** The whole batch, read-only. */
+  /** Returns a read-only view of the entire batch. */
   public ByteBuffer bytes() {
     return bytes.asReadOnlyBuffer();
   }
 
   /**
-   * Returns the batch's records, decompressed. Keys and values are views, on this batch's bytes if
-   * the batch is not compressed.
+   * Decompresses and decodes all records. Keys and values are views; for an uncompressed batch,
+   * they may be backed by the batch's own bytes.
    *
-   * @throws CorruptBatchException if the records cannot be decoded or would take more than {@link
-   *     #MAX_UNCOMPRESSED_BYTES}. Call {@link #verifyChecksum} first to distinguish damage from
-   *     malice
+   * @throws CorruptBatchException if the records are malformed or exceed {@link
+   *     #MAX_UNCOMPRESSED_BYTES}. Call {@link #verifyChecksum} first to distinguish corruption from
+   *     malicious input
    */
   public List<StoredRecord> records() throws CorruptBatchException {
-    return new RecordDecoder(plain(), this).decode();
+    return new RecordDecoder(decompress(), this).decode();
   }
 
   /**
-   * Returns a walk over the batch's records, decompressed, which makes no objects of them.
+   * Decompresses the records and returns a cursor over them that does not allocate per record.
    *
-   * @throws CorruptBatchException as {@link #records} does
+   * @throws CorruptBatchException under the same conditions as {@link #records}
    */
-  public RecordScan scan() throws CorruptBatchException {
-    return new RecordScan(plain(), this);
+  public RecordScanner scanner() throws CorruptBatchException {
+    return new RecordScanner(decompress(), this);
   }
 
-  private ByteBuffer plain() throws CorruptBatchException {
-    ByteBuffer stored =
+  private ByteBuffer decompress() throws CorruptBatchException {
+    ByteBuffer payload =
         bytes.slice(BatchFormat.HEADER_BYTES, bytes.limit() - BatchFormat.HEADER_BYTES);
-    return Codec.of(compression()).decompress(stored, MAX_UNCOMPRESSED_BYTES);
+    return Codec.of(compression()).decompress(payload, MAX_UNCOMPRESSED_BYTES);
   }
 
   /**
-   * Returns the time of appending, which all records have; {@link #OWN_TIMES} if they have their
-   * own.
+   * Returns the log append time of all records, or {@link #NO_LOG_APPEND_TIME} if they use create
+   * time.
    */
-  public long appendTimeMs() {
-    return hasAppendTime() ? maxTimestampMs() : OWN_TIMES;
+  public long logAppendTimeMs() {
+    return hasLogAppendTime() ? maxTimestampMs() : NO_LOG_APPEND_TIME;
   }
 
-  /** Returns whether every record's time is {@link #maxTimestampMs}. */
-  boolean hasAppendTime() {
-    return (attributes() & BatchFormat.APPEND_TIME_FLAG) != 0;
+  /**
+   * Returns whether the batch uses log append time, in which case every record's timestamp is
+   * {@link #maxTimestampMs}.
+   */
+  boolean hasLogAppendTime() {
+    return (attributes() & BatchFormat.LOG_APPEND_TIME_FLAG) != 0;
   }
 
   /** Returns the CRC32C of the batch in {@code [start, end)}. */
@@ -186,52 +193,51 @@ public final class RecordBatch {
     return bytes.getShort(BatchFormat.ATTRIBUTES);
   }
 
-  /** Decodes all records of one batch. Has one owner and is used once. */
-  private static final class RecordDecoder extends RecordBytes {
+  /** Decodes all records of one batch. Single use; not thread-safe. */
+  private static final class RecordDecoder extends RecordFieldReader {
     private final RecordBatch batch;
 
-    /**
-     * @param plain the decompressed records, which nobody may change
-     */
-    RecordDecoder(ByteBuffer plain, RecordBatch batch) {
-      super(plain);
+    /** Creates a decoder for the uncompressed records, which must not be modified afterwards. */
+    RecordDecoder(ByteBuffer uncompressed, RecordBatch batch) {
+      super(uncompressed);
       this.batch = batch;
     }
 
     List<StoredRecord> decode() throws CorruptBatchException {
       int count = batch.recordCount();
-      requireRoomFor(count);
+      checkRecordCount(count);
       long baseOffset = batch.baseOffset();
       long lastOffset = batch.lastOffset();
       long baseTimestampMs = batch.baseTimestampMs();
-      boolean hasAppendTime = batch.hasAppendTime();
+      boolean hasLogAppendTime = batch.hasLogAppendTime();
       List<StoredRecord> records = new ArrayList<>(count);
-      long previous = baseOffset - 1;
+      long previousOffset = baseOffset - 1;
       for (int i = 0; i < count; i++) {
-        int length = varint();
-        if (length < 0 || length > end - at) {
-          throw new CorruptBatchException("record %d has length %d".formatted(i, length));
+        int length = readVarint();
+        if (length < 0 || length > end - position) {
+          throw new CorruptBatchException("record %d has invalid length %d".formatted(i, length));
         }
-        int recordEnd = at + length;
-        nextByte();
-        long timestampMs = baseTimestampMs + varlong();
-        long offset = baseOffset + varint();
-        ByteBuffer key = bytesOrNull();
-        ByteBuffer value = bytesOrNull();
-        List<Header> headers = headers();
-        if (at != recordEnd) {
-          throw new CorruptBatchException("record %d does not fill its length".formatted(i));
-        }
-        if (offset <= previous || offset > lastOffset) {
+        int recordEnd = position + length;
+        readByte();
+        long createTimeMs = baseTimestampMs + readVarlong();
+        long offset = baseOffset + readVarint();
+        ByteBuffer key = readNullableBytes();
+        ByteBuffer value = readNullableBytes();
+        List<Header> headers = readHeaders();
+        if (position != recordEnd) {
           throw new CorruptBatchException(
-              "record %d has offset delta %d".formatted(i, offset - baseOffset));
+              "record %d does not match its declared length".formatted(i));
         }
-        previous = offset;
-        long timeMs = hasAppendTime ? batch.maxTimestampMs() : timestampMs;
-        records.add(new StoredRecord(offset, timeMs, key, value, headers));
+        if (offset <= previousOffset || offset > lastOffset) {
+          throw new CorruptBatchException(
+              "record %d has invalid offset delta %d".formatted(i, offset - baseOffset));
+        }
+        previousOffset = offset;
+        long timestampMs = hasLogAppendTime ? batch.maxTimestampMs() : createTimeMs;
+        records.add(new StoredRecord(offset, timestampMs, key, value, headers));
       }
-      if (at != end) {
-        throw new CorruptBatchException(end - at + " bytes behind the last record");
+      if (position != end) {
+        throw new CorruptBatchException(end - position + " unexpected bytes after the last record");
       }
       return records;
     }

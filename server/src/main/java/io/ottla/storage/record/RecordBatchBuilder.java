@@ -6,28 +6,28 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds record batches, one after the other, in buffers that it reuses. Has one owner at a time.
+ * Builds record batches one at a time, reusing its buffers. Not thread-safe.
  *
  * <p>Appending allocates memory only when the buffers grow.
  */
 public final class RecordBatchBuilder {
-  /** The size of the records, in bytes, up to which compression is not worthwhile. */
-  public static final int COMPRESS_FROM_BYTES = 4 * 1024;
+  /** A batch is compressed only if its records exceed this size; smaller ones gain too little. */
+  public static final int COMPRESSION_THRESHOLD_BYTES = 4 * 1024;
 
   private static final int INITIAL_BYTES = 1024;
 
-  /** The times of a batch without records, as in Kafka. */
+  /** The timestamp of an empty batch, as in Kafka. */
   private static final long NO_TIMESTAMP = -1;
 
   /**
    * The size of the attributes plus the maximum sizes of the timestamp delta, the offset delta and
    * the length.
    */
-  private static final int FIXED_RECORD_BYTES = 1 + 10 + 5 + 5;
+  private static final int MAX_RECORD_OVERHEAD = 1 + 10 + 5 + 5;
 
   private final Compression compression;
-  private final GrowingBytes plain = new GrowingBytes(INITIAL_BYTES, Integer.MAX_VALUE);
-  private @Nullable GrowingBytes compressed;
+  private final GrowableBuffer uncompressed = new GrowableBuffer(INITIAL_BYTES, Integer.MAX_VALUE);
+  private @Nullable GrowableBuffer compressed;
   private int recordCount;
   private long baseTimestampMs;
   private long maxTimestampMs;
@@ -39,19 +39,18 @@ public final class RecordBatchBuilder {
 
   /** Discards the appended records. */
   public void clear() {
-    plain.setLength(BatchFormat.HEADER_BYTES);
+    uncompressed.setLength(BatchFormat.HEADER_BYTES);
     recordCount = 0;
     baseTimestampMs = NO_TIMESTAMP;
     maxTimestampMs = NO_TIMESTAMP;
   }
 
   /**
-   * Adds a record. The buffers' positions do not change, and their bytes are copied.
+   * Appends a record. The key and value are copied, and their buffer positions do not change.
    *
-   * @param value null is a tombstone
-   * @return the record's index within the batch; the batch's base offset plus this index is the
-   *     record's offset
-   * @throws IllegalStateException if the records would take more than {@link
+   * @param value the value, or null for a tombstone
+   * @return the record's offset relative to the base offset of the batch
+   * @throws IllegalStateException if the records would exceed {@link
    *     RecordBatch#MAX_UNCOMPRESSED_BYTES}
    */
   public int append(
@@ -64,9 +63,9 @@ public final class RecordBatchBuilder {
   }
 
   /**
-   * Adds a record at a given offset within the batch, for {@link #buildOver}.
+   * Appends a record with an explicit offset delta, for use with {@link #buildSparse}.
    *
-   * @param offsetDelta greater than that of the record before
+   * @param offsetDelta must be greater than that of the previous record
    */
   public void append(
       int offsetDelta,
@@ -86,18 +85,18 @@ public final class RecordBatchBuilder {
             + fieldsSizeBytes(key, value, headers);
     int totalBytes = Varint.sizeBytes(bodyBytes) + bodyBytes;
     if (totalBytes > RecordBatch.MAX_UNCOMPRESSED_BYTES - uncompressedSizeBytes()) {
-      throw new IllegalStateException("the batch would be too large to decode");
+      throw new IllegalStateException("the batch would exceed the maximum uncompressed size");
     }
-    int start = plain.length();
-    byte[] array = plain.reserve(totalBytes);
-    int at = Varint.put(array, start, bodyBytes);
-    array[at++] = 0;
-    at = Varint.put(array, at, timestampDelta);
-    at = Varint.put(array, at, offsetDelta);
-    at = put(array, at, key);
-    at = put(array, at, value);
-    at = putHeaders(array, at, headers);
-    plain.setLength(at);
+    int start = uncompressed.length();
+    byte[] array = uncompressed.reserve(totalBytes);
+    int position = Varint.put(array, start, bodyBytes);
+    array[position++] = 0;
+    position = Varint.put(array, position, timestampDelta);
+    position = Varint.put(array, position, offsetDelta);
+    position = putField(array, position, key);
+    position = putField(array, position, value);
+    position = putHeaders(array, position, headers);
+    uncompressed.setLength(position);
     maxTimestampMs = Math.max(maxTimestampMs, timestampMs);
     recordCount++;
   }
@@ -106,76 +105,76 @@ public final class RecordBatchBuilder {
     return recordCount;
   }
 
-  /**
-   * The size of the appended records in bytes, before compression and without the batch's header.
-   */
+  /** Returns the uncompressed size of the appended records, excluding the batch header. */
   public int uncompressedSizeBytes() {
-    return plain.length() - BatchFormat.HEADER_BYTES;
+    return uncompressed.length() - BatchFormat.HEADER_BYTES;
   }
 
   /**
-   * Returns the finished batch, with base offset 0, leader epoch -1 and no producer. The records
-   * are compressed only if they take more than {@link #COMPRESS_FROM_BYTES} and get smaller. The
-   * caller owns the returned bytes; the builder is empty again.
+   * Builds the batch and resets the builder. The batch has base offset 0, leader epoch -1 and no
+   * producer id. It is compressed only if its records exceed {@link #COMPRESSION_THRESHOLD_BYTES}
+   * and compression reduces their size.
    *
-   * @throws IllegalStateException if there are no records
+   * @return a new buffer, owned by the caller
+   * @throws IllegalStateException if no record has been appended
    */
   public ByteBuffer build() {
     if (recordCount == 0) {
-      throw new IllegalStateException("a batch without records");
+      throw new IllegalStateException("cannot build a batch without records");
     }
-    return buildOver(recordCount);
+    return buildSparse(recordCount);
   }
 
   /**
-   * Returns a finished batch of {@code offsetCount} offsets, some or all of which may have no
-   * record. The times of a batch without records are -1.
+   * Like {@link #build}, but the batch spans {@code offsetCount} offsets, some or all of which may
+   * have no record. The timestamps of an empty batch are -1.
    */
-  public ByteBuffer buildOver(int offsetCount) {
-    GrowingBytes finished = plain;
-    Compression used = Compression.NONE;
-    int records = uncompressedSizeBytes();
-    if (compression != Compression.NONE && records > COMPRESS_FROM_BYTES) {
-      GrowingBytes smaller = compress(records);
-      if (smaller.length() < plain.length()) {
-        finished = smaller;
-        used = compression;
+  public ByteBuffer buildSparse(int offsetCount) {
+    GrowableBuffer output = uncompressed;
+    Compression actualCompression = Compression.NONE;
+    int recordsBytes = uncompressedSizeBytes();
+    if (compression != Compression.NONE && recordsBytes > COMPRESSION_THRESHOLD_BYTES) {
+      GrowableBuffer candidate = compress(recordsBytes);
+      if (candidate.length() < uncompressed.length()) {
+        output = candidate;
+        actualCompression = compression;
       }
     }
-    ByteBuffer batch = ByteBuffer.allocate(finished.length());
-    batch.put(finished.array(), 0, finished.length()).flip();
-    writeHeader(batch, used, offsetCount - 1);
+    ByteBuffer batch = ByteBuffer.allocate(output.length());
+    batch.put(output.array(), 0, output.length()).flip();
+    writeHeader(batch, actualCompression, offsetCount - 1);
     clear();
     return batch;
   }
 
   /**
-   * Returns the maximum size of a record with these fields in a batch, before compression. The
-   * fields' sizes are exact; for the offset and time deltas and the length, the maximum is assumed.
+   * Returns an upper bound on the uncompressed size of a record. The key, value and headers are
+   * measured exactly; the length, offset delta and timestamp delta are counted at their maximum
+   * size.
    */
-  public static int recordSizeBytes(
+  public static int maxRecordSizeBytes(
       @Nullable ByteBuffer key, @Nullable ByteBuffer value, List<Header> headers) {
-    return FIXED_RECORD_BYTES + fieldsSizeBytes(key, value, headers);
+    return MAX_RECORD_OVERHEAD + fieldsSizeBytes(key, value, headers);
   }
 
-  private GrowingBytes compress(int recordsBytes) {
+  private GrowableBuffer compress(int recordsBytes) {
     if (compressed == null) {
-      compressed = new GrowingBytes(recordsBytes / 2, Integer.MAX_VALUE);
+      compressed = new GrowableBuffer(recordsBytes / 2, Integer.MAX_VALUE);
     }
     compressed.setLength(0);
     compressed.reserve(BatchFormat.HEADER_BYTES);
     compressed.setLength(BatchFormat.HEADER_BYTES);
     Codec.of(compression)
-        .compress(plain.array(), BatchFormat.HEADER_BYTES, recordsBytes, compressed);
+        .compress(uncompressed.array(), BatchFormat.HEADER_BYTES, recordsBytes, compressed);
     return compressed;
   }
 
-  private void writeHeader(ByteBuffer batch, Compression used, int lastOffsetDelta) {
+  private void writeHeader(ByteBuffer batch, Compression actualCompression, int lastOffsetDelta) {
     batch.putLong(BatchFormat.BASE_OFFSET, 0);
-    batch.putInt(BatchFormat.LENGTH, batch.limit() - BatchFormat.LENGTH_OVERHEAD);
+    batch.putInt(BatchFormat.LENGTH, batch.limit() - BatchFormat.LOG_OVERHEAD);
     batch.putInt(BatchFormat.LEADER_EPOCH, -1);
     batch.put(BatchFormat.MAGIC, BatchFormat.CURRENT_MAGIC);
-    batch.putShort(BatchFormat.ATTRIBUTES, (short) used.id());
+    batch.putShort(BatchFormat.ATTRIBUTES, (short) actualCompression.id());
     batch.putInt(BatchFormat.LAST_OFFSET_DELTA, lastOffsetDelta);
     batch.putLong(BatchFormat.BASE_TIMESTAMP, baseTimestampMs);
     batch.putLong(BatchFormat.MAX_TIMESTAMP, maxTimestampMs);
@@ -188,10 +187,10 @@ public final class RecordBatchBuilder {
 
   private static int fieldsSizeBytes(
       @Nullable ByteBuffer key, @Nullable ByteBuffer value, List<Header> headers) {
-    int size = sizeBytes(key) + sizeBytes(value) + Varint.sizeBytes(headers.size());
+    int size = fieldSizeBytes(key) + fieldSizeBytes(value) + Varint.sizeBytes(headers.size());
     for (int i = 0; i < headers.size(); i++) {
       Header header = headers.get(i);
-      int nameBytes = HeaderNameBytes.sizeBytes(header.name());
+      int nameBytes = HeaderNameEncoder.sizeBytes(header.name());
       size += Varint.sizeBytes(nameBytes) + nameBytes;
       int valueBytes = header.value() == null ? -1 : header.value().length;
       size += Varint.sizeBytes(valueBytes) + Math.max(0, valueBytes);
@@ -199,42 +198,42 @@ public final class RecordBatchBuilder {
     return size;
   }
 
-  private static int sizeBytes(@Nullable ByteBuffer field) {
+  private static int fieldSizeBytes(@Nullable ByteBuffer field) {
     return field == null
         ? Varint.sizeBytes(-1)
         : Varint.sizeBytes(field.remaining()) + field.remaining();
   }
 
-  private static int put(byte[] array, int start, @Nullable ByteBuffer field) {
+  private static int putField(byte[] array, int start, @Nullable ByteBuffer field) {
     if (field == null) {
       return Varint.put(array, start, -1);
     }
     int length = field.remaining();
-    int at = Varint.put(array, start, length);
-    field.get(field.position(), array, at, length);
-    return at + length;
+    int position = Varint.put(array, start, length);
+    field.get(field.position(), array, position, length);
+    return position + length;
   }
 
   private static int putHeaders(byte[] array, int start, List<Header> headers) {
-    int at = Varint.put(array, start, headers.size());
+    int position = Varint.put(array, start, headers.size());
     for (int i = 0; i < headers.size(); i++) {
       Header header = headers.get(i);
-      at = Varint.put(array, at, HeaderNameBytes.sizeBytes(header.name()));
-      at = HeaderNameBytes.put(array, at, header.name());
+      position = Varint.put(array, position, HeaderNameEncoder.sizeBytes(header.name()));
+      position = HeaderNameEncoder.put(array, position, header.name());
       byte[] value = header.value();
       if (value == null) {
-        at = Varint.put(array, at, -1);
+        position = Varint.put(array, position, -1);
       } else {
-        at = Varint.put(array, at, value.length);
-        System.arraycopy(value, 0, array, at, value.length);
-        at += value.length;
+        position = Varint.put(array, position, value.length);
+        System.arraycopy(value, 0, array, position, value.length);
+        position += value.length;
       }
     }
-    return at;
+    return position;
   }
 
-  /** Encodes header names as UTF-8. Nearly all names are ASCII, which needs no copy. */
-  private static final class HeaderNameBytes {
+  /** Encodes header names as UTF-8, with an allocation-free path for the common ASCII case. */
+  private static final class HeaderNameEncoder {
     static int sizeBytes(String text) {
       return isAscii(text) ? text.length() : text.getBytes(StandardCharsets.UTF_8).length;
     }

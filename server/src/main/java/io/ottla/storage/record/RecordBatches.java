@@ -5,16 +5,16 @@ import java.nio.ByteBuffer;
 import java.util.Iterator;
 import java.util.NoSuchElementException;
 
-/** The batches of a buffer, one after the other. */
+/** Iterates over consecutive record batches in a buffer. */
 public final class RecordBatches {
   private RecordBatches() {}
 
   /**
-   * Returns the batches in {@code [position, limit)}, as views. Where bytes are not a whole batch,
-   * the iterator throws {@link UncheckedIOException} around a {@link CorruptBatchException}.
-   * Checksums are not verified. Batches from {@code PartitionLog} never cause an exception.
+   * Returns views of the batches in {@code [position, limit)}, without verifying checksums. On a
+   * malformed or truncated batch, the iterator throws an {@link UncheckedIOException} that wraps a
+   * {@link CorruptBatchException}. This cannot happen for batches read from {@code PartitionLog}.
    */
-  public static Iterable<RecordBatch> in(ByteBuffer bytes) {
+  public static Iterable<RecordBatch> iterate(ByteBuffer bytes) {
     return () -> new BatchIterator(bytes.slice());
   }
 
@@ -39,7 +39,7 @@ public final class RecordBatches {
       try {
         int size = BatchFormat.sizeBytesAt(bytes, position);
         if (size == 0 || size > bytes.limit() - position) {
-          throw new CorruptBatchException("the bytes end inside a batch");
+          throw new CorruptBatchException("the batch is truncated");
         }
         RecordBatch batch = RecordBatch.wrap(bytes.slice(position, size));
         position += size;

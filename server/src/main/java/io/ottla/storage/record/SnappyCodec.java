@@ -7,15 +7,15 @@ import java.util.Arrays;
 import org.xerial.snappy.Snappy;
 
 /**
- * Snappy in the framing of snappy-java's streams, which Kafka's clients use.
+ * The Snappy codec, with the snappy-java stream framing that Kafka clients use.
  *
  * <pre>{@code
- * 0x82 'S' 'N' 'A' 'P' 'P' 'Y' 0 | int version 1 | int compatible 1
- * then blocks: int compressedLength | a raw snappy block
+ * header: 0x82 'S' 'N' 'A' 'P' 'P' 'Y' 0 | int version 1 | int compatible version 1
+ * blocks: int compressedLength | raw snappy block
  * }</pre>
  *
- * <p>Bytes without that header are one raw block, as some clients send them. This class reads the
- * frame itself, because snappy-java's reader allocates any length that a block claims.
+ * <p>Input without this header is treated as a single raw block, which some clients send. Framing
+ * is parsed here because the snappy-java reader allocates whatever length a block declares.
  */
 enum SnappyCodec implements Codec {
   INSTANCE;
@@ -26,7 +26,7 @@ enum SnappyCodec implements Codec {
   private static final int BLOCK_BYTES = 32 * 1024;
 
   @Override
-  public void compress(byte[] source, int start, int length, GrowingBytes target) {
+  public void compress(byte[] source, int start, int length, GrowableBuffer target) {
     target.append(MAGIC, 0, MAGIC.length);
     appendInt(target, VERSION);
     appendInt(target, VERSION);
@@ -34,22 +34,22 @@ enum SnappyCodec implements Codec {
       for (int from = 0; from < length; from += BLOCK_BYTES) {
         int count = Math.min(BLOCK_BYTES, length - from);
         byte[] array = target.reserve(4 + Snappy.maxCompressedLength(count));
-        int lengthAt = target.length();
-        int size = Snappy.compress(source, start + from, count, array, lengthAt + 4);
+        int lengthPosition = target.length();
+        int size = Snappy.compress(source, start + from, count, array, lengthPosition + 4);
         appendInt(target, size);
-        target.setLength(lengthAt + 4 + size);
+        target.setLength(lengthPosition + 4 + size);
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("compressing in memory failed", e);
+      throw new UncheckedIOException("in-memory snappy compression failed", e);
     }
   }
 
   @Override
-  public void decompress(ByteBuffer source, GrowingBytes plain) throws CorruptBatchException {
+  public void decompress(ByteBuffer source, GrowableBuffer target) throws CorruptBatchException {
     byte[] compressed = new byte[source.remaining()];
     source.get(source.position(), compressed);
     if (!isFramed(compressed)) {
-      decompressBlock(compressed, 0, compressed.length, plain);
+      decompressBlock(compressed, 0, compressed.length, target);
       return;
     }
     ByteBuffer frame = ByteBuffer.wrap(compressed);
@@ -57,9 +57,10 @@ enum SnappyCodec implements Codec {
     while (frame.hasRemaining()) {
       int size = frame.remaining() < 4 ? -1 : frame.getInt();
       if (size < 0 || size > frame.remaining()) {
-        throw new CorruptBatchException("not snappy: a block of %d bytes".formatted(size));
+        throw new CorruptBatchException(
+            "invalid snappy data: compressed block length %d is out of range".formatted(size));
       }
-      decompressBlock(compressed, frame.position(), size, plain);
+      decompressBlock(compressed, frame.position(), size, target);
       frame.position(frame.position() + size);
     }
   }
@@ -70,28 +71,29 @@ enum SnappyCodec implements Codec {
   }
 
   /**
-   * Decompresses a block. Snappy expands 3 bytes to at most 64; a claim of more than 32 times the
-   * block's size is refused.
+   * Decompresses one block. Snappy expands 3 bytes to at most 64, so a declared length of more than
+   * 32 times the compressed size is rejected.
    */
-  private static void decompressBlock(byte[] source, int start, int size, GrowingBytes plain)
+  private static void decompressBlock(byte[] source, int start, int size, GrowableBuffer target)
       throws CorruptBatchException {
     try {
       int length = Snappy.uncompressedLength(source, start, size);
       if (length < 0 || length > size * 32L) {
-        throw new CorruptBatchException("not snappy: a block of %d bytes".formatted(length));
+        throw new CorruptBatchException(
+            "invalid snappy data: uncompressed block length %d is out of range".formatted(length));
       }
-      plain.requireRoomFor(length);
-      byte[] array = plain.reserve(length);
-      int count = Snappy.uncompress(source, start, size, array, plain.length());
-      plain.setLength(plain.length() + count);
+      target.checkLimit(length);
+      byte[] array = target.reserve(length);
+      int count = Snappy.uncompress(source, start, size, array, target.length());
+      target.setLength(target.length() + count);
     } catch (CorruptBatchException e) {
       throw e;
     } catch (IOException e) {
-      throw new CorruptBatchException("not snappy: " + e.getMessage(), e);
+      throw new CorruptBatchException("invalid snappy data: " + e.getMessage(), e);
     }
   }
 
-  private static void appendInt(GrowingBytes target, int value) {
+  private static void appendInt(GrowableBuffer target, int value) {
     target.write(value >>> 24);
     target.write(value >>> 16);
     target.write(value >>> 8);

@@ -5,13 +5,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One record as it is stored. Immutable: the buffers are read-only views, and callers must not
- * change their position and limit.
+ * A record decoded from a stored batch. Immutable: the buffers are read-only views, and callers
+ * must not change their position or limit.
  *
- * @param offset the record's offset in the partition
- * @param timestampMs the event's own time, milliseconds since the epoch
- * @param key null if there is none; an empty key is a key
- * @param value null is a tombstone
+ * @param offset the offset of the record in its partition
+ * @param timestampMs the record timestamp, in milliseconds since the epoch
+ * @param key the key, or null if there is none; an empty key is distinct from null
+ * @param value the value, or null for a tombstone
  */
 public record StoredRecord(
     long offset,

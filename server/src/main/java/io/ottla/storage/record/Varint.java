@@ -3,8 +3,8 @@ package io.ottla.storage.record;
 import java.nio.ByteBuffer;
 
 /**
- * Zigzag varints, as in Protocol Buffers' sint32 and sint64. Small numbers of either sign take few
- * bytes.
+ * Encodes and decodes zigzag varints, like the Protocol Buffers types sint32 and sint64. Values of
+ * small magnitude take few bytes, regardless of sign.
  */
 public final class Varint {
   private Varint() {}
@@ -14,12 +14,12 @@ public final class Varint {
     return zigzag == 0 ? 1 : (70 - Long.numberOfLeadingZeros(zigzag)) / 7;
   }
 
-  /** Reads a varint, and moves the position behind it. */
+  /** Reads a varint and advances the buffer's position past it. */
   public static long read(ByteBuffer source) throws CorruptBatchException {
     long raw = 0;
     for (int shift = 0; shift < 64; shift += 7) {
       if (!source.hasRemaining()) {
-        throw new CorruptBatchException("the bytes end inside a varint");
+        throw new CorruptBatchException("varint is truncated");
       }
       byte next = source.get();
       raw |= (next & 0x7fL) << shift;
@@ -27,18 +27,18 @@ public final class Varint {
         return (raw >>> 1) ^ -(raw & 1);
       }
     }
-    throw new CorruptBatchException("a varint of more than 64 bits");
+    throw new CorruptBatchException("varint exceeds 64 bits");
   }
 
-  /** Writes a varint; returns the position behind it. */
+  /** Writes a varint of up to 10 bytes at {@code start}, and returns the position after it. */
   public static int put(byte[] array, int start, long value) {
-    long rest = (value << 1) ^ (value >> 63);
-    int at = start;
-    while ((rest & ~0x7fL) != 0) {
-      array[at++] = (byte) (rest | 0x80);
-      rest >>>= 7;
+    long remaining = (value << 1) ^ (value >> 63);
+    int position = start;
+    while ((remaining & ~0x7fL) != 0) {
+      array[position++] = (byte) (remaining | 0x80);
+      remaining >>>= 7;
     }
-    array[at++] = (byte) rest;
-    return at;
+    array[position++] = (byte) remaining;
+    return position;
   }
 }

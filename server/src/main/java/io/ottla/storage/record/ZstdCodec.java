@@ -5,8 +5,8 @@ import com.github.luben.zstd.ZstdException;
 import java.nio.ByteBuffer;
 
 /**
- * Zstandard frames (RFC 8878). They are decompressed in one step into the target array, so that a
- * claimed window size costs no memory.
+ * The Zstandard codec (RFC 8878). Frames are decompressed in a single call directly into the target
+ * array, so no memory is allocated for the window size that a frame declares.
  */
 enum ZstdCodec implements Codec {
   INSTANCE;
@@ -17,41 +17,42 @@ enum ZstdCodec implements Codec {
   private static final long TARGET_TOO_SMALL = 70;
 
   @Override
-  public void compress(byte[] source, int start, int length, GrowingBytes target) {
+  public void compress(byte[] source, int start, int length, GrowableBuffer target) {
     int bound = (int) Zstd.compressBound(length);
     byte[] array = target.reserve(bound);
     long size = Zstd.compressByteArray(array, target.length(), bound, source, start, length, LEVEL);
     if (Zstd.isError(size)) {
-      throw new IllegalStateException("zstd: " + Zstd.getErrorName(size));
+      throw new IllegalStateException("zstd compression failed: " + Zstd.getErrorName(size));
     }
     target.setLength(target.length() + (int) size);
   }
 
   @Override
-  public void decompress(ByteBuffer source, GrowingBytes plain) throws CorruptBatchException {
+  public void decompress(ByteBuffer source, GrowableBuffer target) throws CorruptBatchException {
     byte[] compressed = new byte[source.remaining()];
     source.get(source.position(), compressed);
-    int likelyBytes = (int) Math.max(1024, Math.min(plain.roomBytes(), compressed.length * 8L));
+    int estimatedBytes =
+        (int) Math.max(1024, Math.min(target.remainingBytes(), compressed.length * 8L));
     while (true) {
-      byte[] array = plain.reserve(Math.min(plain.roomBytes(), likelyBytes));
-      int capacity = Math.min(plain.roomBytes(), array.length - plain.length());
+      byte[] array = target.reserve(Math.min(target.remainingBytes(), estimatedBytes));
+      int capacity = Math.min(target.remainingBytes(), array.length - target.length());
       long size;
       try {
         size =
             Zstd.decompressByteArray(
-                array, plain.length(), capacity, compressed, 0, compressed.length);
+                array, target.length(), capacity, compressed, 0, compressed.length);
       } catch (ZstdException e) {
         size = -e.getErrorCode();
       }
       if (!Zstd.isError(size)) {
-        plain.setLength(plain.length() + (int) size);
+        target.setLength(target.length() + (int) size);
         return;
       }
       if (Zstd.getErrorCode(size) != TARGET_TOO_SMALL) {
-        throw new CorruptBatchException("not zstd: " + Zstd.getErrorName(size));
+        throw new CorruptBatchException("invalid zstd data: " + Zstd.getErrorName(size));
       }
-      plain.requireRoomFor(capacity + 1);
-      likelyBytes = (int) Math.min(plain.roomBytes(), capacity * 4L);
+      target.checkLimit(capacity + 1);
+      estimatedBytes = (int) Math.min(target.remainingBytes(), capacity * 4L);
     }
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Record batches in Kafka's format, version 2: built, compressed, checked and read. This package
- * uses no files, except that codecs load native libraries. Writers and readers call it; a builder
- * has one owner at a time.
+ * Builds, compresses, validates and decodes record batches in the Kafka v2 format. Used on both the
+ * write and the read path. This package opens no files, except that codecs load native libraries.
+ * Builders are not thread-safe.
  */
 @NullMarked
 package io.ottla.storage.record;

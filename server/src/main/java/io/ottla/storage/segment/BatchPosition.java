@@ -1,19 +1,20 @@
 package io.ottla.storage.segment;
 
 /**
- * The place at which a batch begins. It is the same on every replica of a partition, since their
- * files hold the same bytes. Immutable.
+ * The physical location of a batch. It is the same on every replica of a partition, because their
+ * segment files are byte-identical. Immutable.
  *
- * @param segmentBaseOffset the base offset of the batch's segment
- * @param compactions how often the segment was compacted
- * @param positionBytes the position in the segment's {@code .log} file
+ * @param segmentBaseOffset the base offset of the segment
+ * @param compactions the number of times that the segment has been compacted
+ * @param positionBytes the start of the batch in the segment's {@code .log} file
  */
 public record BatchPosition(long segmentBaseOffset, int compactions, long positionBytes) {
-  /** The name of the segment's {@code .log} file. */
+  /** Returns the name of the segment's {@code .log} file. */
   public String fileName() {
-    return SegmentNames.stem(segmentBaseOffset, compactions) + SegmentNames.LOG;
+    return SegmentNames.stem(segmentBaseOffset, compactions) + SegmentNames.LOG_SUFFIX;
   }
 
+  /** Returns whether this position refers to the given segment's file, regardless of its size. */
   public boolean isIn(SegmentSummary segment) {
     return segment.baseOffset() == segmentBaseOffset && segment.compactions() == compactions;
   }

@@ -6,20 +6,21 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks whether bytes are the batch that a log wrote at an offset. Immutable.
+ * Verifies that stored bytes are the batch that the log wrote at a given offset. Immutable.
  *
- * <p>The checksum covers neither the base offset nor the leader's epoch. The base offset must be
- * where the batch before ended. The epoch must be the one in the log's history.
+ * <p>The checksum covers neither the base offset nor the leader epoch, so these are checked
+ * separately. The base offset must follow the previous batch, and the epoch must match the leader
+ * epoch cache.
  *
- * @param epochs null if every epoch is accepted
- * @param startOffset the log's start; the history knows little of the offsets below it
+ * @param epochs the log's leader epochs, or null to accept any epoch
+ * @param startOffset the log start offset; below it, only an upper bound on the epoch is known
  */
 public record BatchVerifier(@Nullable LeaderEpochCache epochs, long startOffset) {
-  /** A judge that accepts every epoch. */
-  static final BatchVerifier OF_ANY_EPOCH = new BatchVerifier(null, 0);
+  /** A verifier that skips the leader epoch check. */
+  static final BatchVerifier ANY_EPOCH = new BatchVerifier(null, 0);
 
-  /** Returns whether these offsets have this epoch in the history. */
-  boolean fitsEpoch(long baseOffset, long lastOffset, int leaderEpoch) {
+  /** Returns whether a batch's leader epoch is consistent with the leader epoch cache. */
+  boolean matchesEpoch(long baseOffset, long lastOffset, int leaderEpoch) {
     if (epochs == null) {
       return true;
     }
@@ -28,20 +29,21 @@ public record BatchVerifier(@Nullable LeaderEpochCache epochs, long startOffset)
   }
 
   /**
-   * Returns the batch, verified.
+   * Verifies a batch and returns a view of it.
    *
-   * @param bytes exactly the bytes of the batch
-   * @throws CorruptBatchException if the batch is damaged, or is another batch
+   * @param bytes exactly one batch
+   * @param baseOffset the expected base offset
+   * @throws CorruptBatchException if the batch is corrupt, or is not the expected one
    */
   public RecordBatch verify(ByteBuffer bytes, long baseOffset) throws CorruptBatchException {
     RecordBatch batch = RecordBatch.wrap(bytes);
     if (batch.baseOffset() != baseOffset) {
       throw new CorruptBatchException(
-          "offset %d is expected, not %d".formatted(baseOffset, batch.baseOffset()));
+          "expected base offset %d, but found %d".formatted(baseOffset, batch.baseOffset()));
     }
-    if (!fitsEpoch(baseOffset, batch.lastOffset(), batch.leaderEpoch())) {
+    if (!matchesEpoch(baseOffset, batch.lastOffset(), batch.leaderEpoch())) {
       throw new CorruptBatchException(
-          "leaderEpoch=%d is not that of offset %d".formatted(batch.leaderEpoch(), baseOffset));
+          "unexpected leader epoch %d at offset %d".formatted(batch.leaderEpoch(), baseOffset));
     }
     batch.verifyChecksum();
     return batch;

@@ -4,50 +4,54 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** The leader epochs that appended a log's records, with the first offset of each. Immutable. */
+/** The leader epochs of a log, each with its start offset, in ascending order. Immutable. */
 public record LeaderEpochCache(List<EpochStart> epochs) {
   public LeaderEpochCache {
     epochs = List.copyOf(epochs);
   }
 
-  /** An epoch and the offset behind the last one that it appended. Immutable. */
-  public record End(int epoch, long endOffset) {}
+  /** A leader epoch and its exclusive end offset. Immutable. */
+  public record EpochEndOffset(int epoch, long endOffset) {}
 
-  /** The latest epoch; -1 if nothing was ever appended. */
+  /** Returns the latest epoch, or -1 if nothing has been appended. */
   public int latestEpoch() {
     return epochs.isEmpty() ? -1 : epochs.getLast().epoch();
   }
 
-  /** Returns the epoch that appended an offset of the log; -1 if nothing was ever appended. */
+  /** Returns the epoch in which an offset was appended, or -1 if nothing has been appended. */
   public int epochAt(long offset) {
     if (epochs.isEmpty()) {
       return -1;
     }
-    return epochs.get(Math.max(0, lastWith(start -> start.startOffset() <= offset))).epoch();
+    return epochs
+        .get(Math.max(0, lastIndexMatching(entry -> entry.startOffset() <= offset)))
+        .epoch();
   }
 
   /**
-   * Returns where an epoch ended in this log: the largest known epoch up to {@code epoch}, and the
-   * offset behind its records. If all known epochs are later, the answer is {@code epoch} itself
-   * and the first known offset.
+   * Returns the largest known epoch that is at most {@code epoch}, with its exclusive end offset.
+   * If all known epochs are greater, returns {@code epoch} itself with the first known offset.
    *
-   * @param endOffset the log's end
+   * @param logEndOffset the log end offset, which is the end of the latest epoch
    */
-  public End endOf(int epoch, long endOffset) {
-    int index = lastWith(start -> start.epoch() <= epoch);
+  public EpochEndOffset endOffsetFor(int epoch, long logEndOffset) {
+    int index = lastIndexMatching(entry -> entry.epoch() <= epoch);
     int next = index + 1;
-    return new End(
+    return new EpochEndOffset(
         index < 0 ? epoch : epochs.get(index).epoch(),
-        next == epochs.size() ? endOffset : epochs.get(next).startOffset());
+        next == epochs.size() ? logEndOffset : epochs.get(next).startOffset());
   }
 
-  /** Returns the index of the last epoch with a property that only the first ones have, or -1. */
-  private int lastWith(Predicate<EpochStart> property) {
+  /**
+   * Binary-searches for the last matching epoch, and returns its index or -1. The matching epochs
+   * must form a prefix of the list.
+   */
+  private int lastIndexMatching(Predicate<EpochStart> predicate) {
     int low = 0;
     int high = epochs.size() - 1;
     while (low <= high) {
       int middle = (low + high) >>> 1;
-      if (property.test(epochs.get(middle))) {
+      if (predicate.test(epochs.get(middle))) {
         low = middle + 1;
       } else {
         high = middle - 1;
@@ -56,21 +60,30 @@ public record LeaderEpochCache(List<EpochStart> epochs) {
     return high;
   }
 
-  /** Returns the history after an append; the same object if the epoch is the latest one. */
+  /**
+   * Returns the cache after an append at the given offset, or this instance if the epoch is
+   * unchanged.
+   *
+   * @throws IllegalStateException if the epoch is less than the latest epoch
+   */
   public LeaderEpochCache withAppend(int epoch, long offset) {
     if (epoch == latestEpoch()) {
       return this;
     }
     if (epoch < latestEpoch()) {
       throw new IllegalStateException(
-          "the leader's epoch goes back: epoch=%d latestEpoch=%d".formatted(epoch, latestEpoch()));
+          "leader epoch must not decrease: epoch=%d latestEpoch=%d"
+              .formatted(epoch, latestEpoch()));
     }
-    List<EpochStart> longer = new ArrayList<>(epochs);
-    longer.add(new EpochStart(epoch, offset));
-    return new LeaderEpochCache(longer);
+    List<EpochStart> updated = new ArrayList<>(epochs);
+    updated.add(new EpochStart(epoch, offset));
+    return new LeaderEpochCache(updated);
   }
 
-  /** Returns the history from {@code startOffset} on; the latest epoch is always kept. */
+  /**
+   * Returns the cache for a log that starts at {@code startOffset}. The latest epoch is always
+   * retained.
+   */
   public LeaderEpochCache trimmedTo(long startOffset) {
     int first = 0;
     while (first + 1 < epochs.size() && epochs.get(first + 1).startOffset() <= startOffset) {
@@ -79,11 +92,11 @@ public record LeaderEpochCache(List<EpochStart> epochs) {
     if (epochs.isEmpty() || epochs.get(first).startOffset() >= startOffset) {
       return this;
     }
-    List<EpochStart> shorter = new ArrayList<>(epochs.subList(first, epochs.size()));
-    shorter.set(0, new EpochStart(shorter.getFirst().epoch(), startOffset));
-    return new LeaderEpochCache(shorter);
+    List<EpochStart> trimmed = new ArrayList<>(epochs.subList(first, epochs.size()));
+    trimmed.set(0, new EpochStart(trimmed.getFirst().epoch(), startOffset));
+    return new LeaderEpochCache(trimmed);
   }
 
-  /** A leader epoch and the first offset that it appended. Immutable. */
+  /** A leader epoch and the first offset appended in it. Immutable. */
   public record EpochStart(int epoch, long startOffset) {}
 }

@@ -3,7 +3,7 @@ package io.ottla.storage.segment;
 import java.nio.file.Path;
 
 /**
- * The first {@code lengthBytes} of a file of a log. The path is relative to the log's directory.
+ * The first {@code lengthBytes} bytes of a log file. The path is relative to the log directory.
  * Immutable.
  */
 public record LogFile(Path path, long lengthBytes) {}

@@ -5,27 +5,28 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * The positions of offsets in a segment's file: one entry for every few KiB, in memory.
+ * A sparse in-memory index from offsets to positions in a segment file, with one entry every few
+ * KiB.
  *
  * <pre>{@code
- * 00000000000000001000.index      entries of 8 bytes, as Kafka writes them
- * int lastOffset - baseOffset | int positionBytes         of one batch
+ * 00000000000000001000.index      8-byte entries in the Kafka format, each for one batch
+ * int lastOffset - baseOffset | int positionBytes
  * }</pre>
  *
- * <p>Both numbers grow from entry to entry. There is no checksum: a reader that follows an entry
- * compares it with the batch that it finds.
+ * <p>Both fields are strictly increasing. The file has no checksum; instead, readers validate an
+ * entry against the batch that it points to.
  *
  * <h2>Threads</h2>
  *
- * One writer appends. Any thread reads the first {@link #count} entries.
+ * A single writer appends. Any thread may read the first {@link #count} entries.
  */
 public final class OffsetIndex {
-  /** The usual distance between two entries, in bytes of the segment. */
-  public static final int USUAL_INTERVAL_BYTES = 4096;
+  /** The default number of log bytes between two entries. */
+  public static final int DEFAULT_INTERVAL_BYTES = 4096;
 
   static final int ENTRY_BYTES = 8;
 
-  /** The relative offset and the position of each entry, in turn. */
+  /** Interleaved pairs of relative offset and position. */
   private volatile int[] entries;
 
   private volatile int count;
@@ -44,43 +45,43 @@ public final class OffsetIndex {
   }
 
   void append(int relativeOffset, int positionBytes) {
-    int at = count * 2;
+    int slot = count * 2;
     int[] target = entries;
-    if (at == target.length) {
-      target = Arrays.copyOf(target, Math.max(16, at * 2));
+    if (slot == target.length) {
+      target = Arrays.copyOf(target, Math.max(16, slot * 2));
     }
-    target[at] = relativeOffset;
-    target[at + 1] = positionBytes;
+    target[slot] = relativeOffset;
+    target[slot + 1] = positionBytes;
     entries = target;
-    count = at / 2 + 1;
+    count = slot / 2 + 1;
   }
 
-  /** Returns the last entry at or below a relative offset; -1 if there is none. */
+  /** Returns the index of the last entry at or below a relative offset, or -1 if there is none. */
   int floor(long relativeOffset) {
     return floor(relativeOffset, 0);
   }
 
-  /** Returns the last entry at or in front of a position; -1 if there is none. */
-  int floorOfPosition(long positionBytes) {
+  /** Returns the index of the last entry at or before a position, or -1 if there is none. */
+  int floorByPosition(long positionBytes) {
     return floor(positionBytes, 1);
   }
 
   /**
-   * Returns an index of the first entries: those within {@code offsetCount} offsets and {@code
+   * Returns a copy with only the entries within the first {@code offsetCount} offsets and {@code
    * segmentBytes} bytes.
    */
-  OffsetIndex cutTo(long offsetCount, long segmentBytes) {
-    int kept = Math.min(floor(offsetCount - 1), floorOfPosition(segmentBytes - 1)) + 1;
-    return new OffsetIndex(Arrays.copyOf(entries, kept * 2));
+  OffsetIndex truncatedTo(long offsetCount, long segmentBytes) {
+    int retainedCount = Math.min(floor(offsetCount - 1), floorByPosition(segmentBytes - 1)) + 1;
+    return new OffsetIndex(Arrays.copyOf(entries, retainedCount * 2));
   }
 
-  private int floor(long wanted, int field) {
+  private int floor(long key, int field) {
     int low = 0;
     int high = count - 1;
     int[] source = entries;
     while (low <= high) {
       int middle = (low + high) >>> 1;
-      if (source[middle * 2 + field] <= wanted) {
+      if (source[middle * 2 + field] <= key) {
         low = middle + 1;
       } else {
         high = middle - 1;
@@ -97,7 +98,7 @@ public final class OffsetIndex {
     return entries[entry * 2 + 1];
   }
 
-  /** Returns the file's bytes for the first {@code entryCount} entries. */
+  /** Encodes the first {@code entryCount} entries in the file format. */
   ByteBuffer encode(int entryCount) {
     ByteBuffer bytes = ByteBuffer.allocate(entryCount * ENTRY_BYTES);
     bytes.asIntBuffer().put(entries, 0, entryCount * 2);
@@ -105,8 +106,8 @@ public final class OffsetIndex {
   }
 
   /**
-   * Decodes a file's bytes. The result is empty if they cannot be the index of a segment with this
-   * number of offsets and bytes.
+   * Decodes an index file. Returns empty if it is malformed, or points beyond the given offset
+   * count or segment size.
    */
   static Optional<OffsetIndex> decode(byte[] bytes, long offsetCount, long segmentBytes) {
     if (bytes.length % ENTRY_BYTES != 0) {

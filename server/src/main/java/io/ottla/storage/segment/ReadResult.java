@@ -2,17 +2,18 @@ package io.ottla.storage.segment;
 
 import java.nio.ByteBuffer;
 
-/** The result of a read of {@code PartitionLog}. */
+/** The result of reading from a {@code PartitionLog}. */
 public sealed interface ReadResult {
   /**
-   * Whole batches with verified checksums.
+   * Complete batches with verified checksums.
    *
-   * @param bytes the batches, which the reader owns. The first one holds the requested offset;
-   *     empty at the end of the log
-   * @param endOffset the log's end, at or behind the end of these batches
+   * @param bytes the batches, owned by the caller. The first contains the requested offset. Empty
+   *     at the end of the log
+   * @param endOffset the log end offset, or the last stable offset for a committed read; at or
+   *     after the end of these batches
    */
   record Batches(ByteBuffer bytes, long endOffset) implements ReadResult {}
 
-  /** The result for an offset outside of {@code [startOffset, endOffset]}. */
+  /** The requested offset is outside {@code [startOffset, endOffset]}. */
   record OutOfRange(long startOffset, long endOffset) implements ReadResult {}
 }

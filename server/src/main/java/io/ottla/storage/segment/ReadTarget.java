@@ -3,34 +3,35 @@ package io.ottla.storage.segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** Gives the memory into which a log reads batches. Has one owner. */
+/** Supplies the buffers into which a log reads batches. Implementations need not be thread-safe. */
 @FunctionalInterface
 public interface ReadTarget {
-  /** Gives new memory on the heap for each read. Thread-safe. */
+  /** Allocates a new heap buffer on every call. Thread-safe. */
   ReadTarget HEAP = ByteBuffer::allocate;
 
   /**
-   * Returns an empty buffer of exactly this capacity. Within one read of a log, each call replaces
-   * the one before, so both may return the same memory.
+   * Returns an empty buffer with exactly the given capacity. Within one log read, each call
+   * invalidates the previous buffer, so its memory may be reused.
    *
-   * @throws TargetFullException if there is no such memory; the read then ends with this exception
+   * @throws TargetFullException if there is not enough memory; the read then fails with this
+   *     exception
    */
-  ByteBuffer take(int bytes) throws TargetFullException;
+  ByteBuffer allocate(int sizeBytes) throws TargetFullException;
 
-  /** Signals that a target has no memory of the wanted size. Nothing was read. */
+  /** Thrown when a target cannot supply a buffer of the required size. The read returns no data. */
   final class TargetFullException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    private final int wantedBytes;
+    private final int requiredBytes;
 
-    public TargetFullException(int wantedBytes) {
-      super("no room for %d bytes".formatted(wantedBytes));
-      this.wantedBytes = wantedBytes;
+    public TargetFullException(int requiredBytes) {
+      super("cannot allocate a read buffer of %d bytes".formatted(requiredBytes));
+      this.requiredBytes = requiredBytes;
     }
 
-    /** The capacity with which the read succeeds. */
-    public int wantedBytes() {
-      return wantedBytes;
+    /** Returns the buffer capacity that the read requires. */
+    public int requiredBytes() {
+      return requiredBytes;
     }
   }
 }

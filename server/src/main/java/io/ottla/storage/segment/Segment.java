@@ -16,37 +16,39 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One append-only file of record batches, with offsets {@code [baseOffset, nextOffset)}, and its
- * two indexes. Written bytes never change, except when damaged batches are repaired.
+ * An append-only file of record batches for offsets {@code [baseOffset, nextOffset)}, with its
+ * offset and time indexes. Written bytes never change, except when corrupt batches are repaired.
  *
  * <h2>On disk</h2>
  *
  * <pre>{@code
- * 00000000000000001000.log          batch | batch | …          {@link BatchFormat} draws them
- * 00000000000000001000.index        {@link OffsetIndex}
- * 00000000000000001000.timeindex    {@link TimeIndex}
+ * 00000000000000001000.log          batch | batch | …
+ * 00000000000000001000.index        offset index
+ * 00000000000000001000.timeindex    time index
  * }</pre>
  *
- * {@link SegmentNames} gives the names of a compacted segment. The indexes are kept in memory while
- * the segment is written, and checkpoints write them to disk. A closed segment's indexes are read
- * when they are needed, and the garbage collector may discard them.
+ * <p>See {@link BatchFormat}, {@link OffsetIndex} and {@link TimeIndex} for the formats, and {@link
+ * SegmentNames} for the file names of compacted segments. The indexes of the active segment are
+ * kept in memory and written at checkpoints. Those of a closed segment are loaded on demand and
+ * softly referenced.
  *
- * <h2>Always true</h2>
+ * <h2>Invariants</h2>
  *
- * The file's first {@code sizeBytes} are whole batches. Each begins at the offset where the one
- * before it ends. Offsets removed by compaction are missing within batches, never between them. Any
- * other bytes are damage, which is never given to a reader. An index that does not fit the batches
- * is rebuilt from them.
+ * The first {@code sizeBytes} bytes of the file are complete batches, each starting at the offset
+ * where the previous one ends. Compaction leaves offset gaps within batches, never between them.
+ * Anything else is corruption, and is never returned to a reader. An index that does not match the
+ * batches is rebuilt from them.
  *
  * <h2>Threads</h2>
  *
- * One writer, the group's apply thread. Any thread reads below the published size, and may replace
- * damaged batches there with whole ones. {@link Unforced#force} and {@link #remove} belong to the
- * checkpoint thread.
+ * The data group's apply thread is the only appender. Any thread may read below the published size,
+ * and may replace corrupt batches there with intact copies. The checkpoint thread calls {@link
+ * PendingFlush#flush} and {@link #delete}.
  *
  * <h2>Failure</h2>
  *
- * After a failed write or force the file's tail is unknown: the log must be restored.
+ * After a failed write or fsync, the tail of the file is in an unknown state, and the log must be
+ * restored.
  */
 public final class Segment {
   private static final Logger LOG = LoggerFactory.getLogger(Segment.class);
@@ -55,167 +57,176 @@ public final class Segment {
 
   private final Disk disk;
   private final Path directory;
-  private final OpenFiles.FileSlot file;
+  private final OpenFileCache.Handle handle;
 
-  /** The interval of this segment's indexes, rebuilt ones included. */
+  /** The index interval of this segment, also used when its indexes are rebuilt. */
   private final int indexIntervalBytes;
 
-  private volatile SegmentEnd extent;
+  private volatile State state;
 
-  /** The indexes in memory; null while a closed segment's indexes are on disk. */
+  /** The indexes pinned in memory, or null if the segment is closed and its indexes are on disk. */
   private volatile @Nullable SegmentIndexes indexes;
 
-  private volatile SoftReference<SegmentIndexes> loadedIndexes = new SoftReference<>(null);
+  private volatile SoftReference<SegmentIndexes> cachedIndexes = new SoftReference<>(null);
 
   /**
-   * Indexes that a reader of an open segment had to rebuild, for the apply thread to continue with.
-   * Not used once the segment is closed, since they may end before it does.
+   * Indexes that a reader rebuilt while the segment was active, for the apply thread to adopt.
+   * Ignored once the segment is closed, because they may not cover all of it.
    */
-  private volatile @Nullable Rebuilt rebuilt;
+  private volatile @Nullable RebuiltIndexes pendingRebuild;
 
-  /** The failure that left the file's content unknown; null while all writes have succeeded. */
-  private volatile @Nullable IOException doubt;
+  /** The error that left the file's content in an unknown state, or null if there was none. */
+  private volatile @Nullable IOException writeFailure;
 
-  private volatile long forcedBytes;
+  private volatile long flushedBytes;
 
-  /** The number of offset entries that were written last; -1 before the first write. */
+  /** The number of offset index entries last written to disk, or -1 before the first write. */
   private int writtenOffsetEntries = -1;
 
-  /** The end and the state of the segment. Immutable; published as a whole. */
-  private record SegmentEnd(SegmentSummary summary, long nextOffset, boolean closed) {}
+  /**
+   * The extent of the segment, and whether it is closed. Immutable, so that it is published
+   * atomically.
+   */
+  private record State(SegmentSummary summary, long nextOffset, boolean closed) {}
 
-  /** Indexes that end at a position. */
-  private record Rebuilt(SegmentIndexes indexes, long sizeBytes, long nextOffset) {}
+  /** Rebuilt indexes, with the position and offset up to which they cover the segment. */
+  private record RebuiltIndexes(SegmentIndexes indexes, long sizeBytes, long nextOffset) {}
 
   private Segment(
-      Disk disk,
-      Path directory,
-      OpenFiles.FileSlot file,
-      SegmentEnd extent,
-      int indexIntervalBytes) {
+      Disk disk, Path directory, OpenFileCache.Handle handle, State state, int indexIntervalBytes) {
     this.indexIntervalBytes = indexIntervalBytes;
     this.disk = disk;
     this.directory = directory;
-    this.file = file;
-    this.extent = extent;
-    this.forcedBytes = extent.summary.sizeBytes();
+    this.handle = handle;
+    this.state = state;
+    this.flushedBytes = state.summary.sizeBytes();
   }
 
   /** Creates a new, empty segment and its file. */
   public static Segment create(
       Disk disk,
       Path directory,
-      OpenFiles openFiles,
+      OpenFileCache openFiles,
       long baseOffset,
       int compactions,
       int indexIntervalBytes)
       throws IOException {
     SegmentSummary summary = new SegmentSummary(baseOffset, compactions, 0, 0, -1, 0);
-    Path path = directory.resolve(SegmentNames.name(summary, SegmentNames.LOG));
+    Path path = directory.resolve(SegmentNames.fileName(summary, SegmentNames.LOG_SUFFIX));
     disk.open(path, Disk.OpenMode.CREATE).close();
     Segment segment =
         new Segment(
             disk,
             directory,
-            openFiles.slot(disk, path),
-            new SegmentEnd(summary, baseOffset, false),
+            openFiles.newHandle(disk, path),
+            new State(summary, baseOffset, false),
             indexIntervalBytes);
     segment.indexes = SegmentIndexes.empty(baseOffset);
-    segment.forcedBytes = -1;
+    segment.flushedBytes = -1;
     return segment;
   }
 
-  /** Returns the segment of an existing file, which is already cut to the summary's size. */
+  /**
+   * Returns a closed segment for an existing file, which must already be truncated to the size in
+   * the summary. Does no I/O.
+   */
   public static Segment open(
       Disk disk,
       Path directory,
-      OpenFiles openFiles,
+      OpenFileCache openFiles,
       SegmentSummary summary,
       long nextOffset,
       int indexIntervalBytes) {
-    Path path = directory.resolve(SegmentNames.name(summary, SegmentNames.LOG));
+    Path path = directory.resolve(SegmentNames.fileName(summary, SegmentNames.LOG_SUFFIX));
     return new Segment(
         disk,
         directory,
-        openFiles.slot(disk, path),
-        new SegmentEnd(summary, nextOffset, true),
+        openFiles.newHandle(disk, path),
+        new State(summary, nextOffset, true),
         indexIntervalBytes);
   }
 
   Path path() {
-    return file.path();
+    return handle.path();
   }
 
-  /** The part of the segment that is published now. */
-  public SegmentVerifier.SurveyBounds bounds() {
-    SegmentEnd now = extent;
-    return new SegmentVerifier.SurveyBounds(now.summary, now.nextOffset);
+  /** Returns the bounds of the data currently visible to readers. */
+  public SegmentVerifier.Bounds bounds() {
+    State current = state;
+    return new SegmentVerifier.Bounds(current.summary, current.nextOffset);
   }
 
-  /** Runs an operation on the open file. */
-  public <T> T using(SegmentCheck.Use<T> use) throws IOException {
-    DiskFile open = file.acquire();
+  /** Runs an operation on the segment file, keeping the file open until it returns. */
+  public <T> T withFile(SegmentChecker.FileOperation<T> operation) throws IOException {
+    DiskFile file = handle.acquire();
     try {
-      return use.with(open);
+      return operation.apply(file);
     } finally {
-      file.release();
+      handle.release();
     }
   }
 
   public long baseOffset() {
-    return extent.summary.baseOffset();
+    return state.summary.baseOffset();
   }
 
   public long nextOffset() {
-    return extent.nextOffset;
+    return state.nextOffset;
   }
 
   public SegmentSummary summary() {
-    return extent.summary;
+    return state.summary;
   }
 
-  /** Writes a batch whose base offset and epoch are set, then publishes it. */
+  /**
+   * Writes a batch and then publishes it to readers. Its base offset and leader epoch must already
+   * be set.
+   */
   public void append(ByteBuffer batch, int sizeBytes, long appendTimeMs) throws IOException {
-    SegmentEnd before = extent;
-    SegmentSummary summary = before.summary;
-    long lastOffset = before.nextOffset + batch.getInt(BatchFormat.LAST_OFFSET_DELTA);
+    State previous = state;
+    SegmentSummary summary = previous.summary;
+    long lastOffset = previous.nextOffset + batch.getInt(BatchFormat.LAST_OFFSET_DELTA);
     long maxTimestampMs = batch.getLong(BatchFormat.MAX_TIMESTAMP);
-    adoptRebuilt();
-    DiskFile open = file.acquire();
+    adoptRebuiltIndexes();
+    DiskFile file = handle.acquire();
     try {
-      open.write(batch, summary.sizeBytes());
+      file.write(batch, summary.sizeBytes());
     } finally {
-      file.release();
+      handle.release();
     }
-    held().append(lastOffset, maxTimestampMs, summary.sizeBytes(), sizeBytes, indexIntervalBytes);
-    boolean first = summary.sizeBytes() == 0;
-    extent =
-        new SegmentEnd(
+    activeIndexes()
+        .append(lastOffset, maxTimestampMs, summary.sizeBytes(), sizeBytes, indexIntervalBytes);
+    boolean isFirstBatch = summary.sizeBytes() == 0;
+    state =
+        new State(
             new SegmentSummary(
                 summary.baseOffset(),
                 summary.compactions(),
                 summary.sizeBytes() + sizeBytes,
-                first ? appendTimeMs : Math.max(appendTimeMs, summary.lastAppendTimeMs()),
+                isFirstBatch ? appendTimeMs : Math.max(appendTimeMs, summary.lastAppendTimeMs()),
                 Math.max(maxTimestampMs, summary.maxTimestampMs()),
-                first ? appendTimeMs : summary.firstAppendTimeMs()),
+                isFirstBatch ? appendTimeMs : summary.firstAppendTimeMs()),
             lastOffset + 1,
             false);
   }
 
   /** Closes the segment for appending. */
   public void seal() throws IOException {
-    adoptRebuilt();
-    held().close();
-    extent = new SegmentEnd(extent.summary, extent.nextOffset, true);
-    rebuilt = null;
+    adoptRebuiltIndexes();
+    activeIndexes().seal();
+    state = new State(state.summary, state.nextOffset, true);
+    pendingRebuild = null;
   }
 
-  /** Closes a segment that replaces others for appending, and gives it their append times. */
+  /**
+   * Closes a compacted segment for appending, and assigns it the append times of the segments that
+   * it replaces.
+   */
   public void seal(long firstAppendTimeMs, long lastAppendTimeMs) throws IOException {
     seal();
-    SegmentSummary summary = extent.summary;
-    extent =
-        new SegmentEnd(
+    SegmentSummary summary = state.summary;
+    state =
+        new State(
             new SegmentSummary(
                 summary.baseOffset(),
                 summary.compactions(),
@@ -223,92 +234,96 @@ public final class Segment {
                 lastAppendTimeMs,
                 summary.maxTimestampMs(),
                 firstAppendTimeMs),
-            extent.nextOffset,
+            state.nextOffset,
             true);
   }
 
   /**
-   * Returns whole batches from the first one that reaches {@code offset}, with one read of the file
-   * if possible.
+   * Reads complete batches, starting with the first that ends at or after {@code offset}. Uses a
+   * single file read if possible.
    *
-   * @param judge the log's judge; it knows the epoch of the offset
-   * @param target the memory for the batches
-   * @return at most {@code maxBytes}, but at least one batch
-   * @throws CorruptBatchException if this batch is damaged, or a batch on the way to it
+   * @param verifier the log's verifier, whose epochs must cover the offset
+   * @param target supplies the buffer to read into
+   * @return at most {@code maxBytes} of batches; the first batch is returned even if it is larger
+   * @throws CorruptBatchException if the first batch, or one scanned to locate it, is corrupt
    */
-  public ByteBuffer read(long offset, int maxBytes, BatchVerifier judge, ReadTarget target)
+  public ByteBuffer read(long offset, int maxBytes, BatchVerifier verifier, ReadTarget target)
       throws IOException {
     SegmentIndexes current = indexes();
     try {
-      return using(open -> reader(open, judge).read(current, offset, maxBytes, target));
-    } catch (WrongIndexException e) {
-      SegmentIndexes rebuilt = rebuildAfter(e);
-      return using(open -> reader(open, judge).read(rebuilt, offset, maxBytes, target));
+      return withFile(file -> reader(file, verifier).read(current, offset, maxBytes, target));
+    } catch (CorruptIndexException e) {
+      SegmentIndexes rebuilt = rebuildIndexes(e);
+      return withFile(file -> reader(file, verifier).read(rebuilt, offset, maxBytes, target));
     }
   }
 
   /** Returns a reader of the published part of the open file. */
-  SegmentReader reader(DiskFile open, BatchVerifier judge) {
-    return new SegmentReader(open, file.path(), baseOffset(), extent.summary.sizeBytes(), judge);
+  SegmentReader reader(DiskFile file, BatchVerifier verifier) {
+    return new SegmentReader(
+        file, handle.path(), baseOffset(), state.summary.sizeBytes(), verifier);
   }
 
   /**
-   * Overwrites damaged bytes with whole batches, below the published size. Any thread may call
-   * this; {@link #forceOverwritten} must follow.
+   * Overwrites corrupt bytes below the published size with intact batches. Any thread may call
+   * this, and must then call {@link #flushRepairs}.
    */
-  public void overwrite(ByteBuffer whole, long positionBytes) throws IOException {
-    DiskFile open = file.acquire();
+  public void overwrite(ByteBuffer batches, long positionBytes) throws IOException {
+    DiskFile file = handle.acquire();
     try {
-      open.write(whole, positionBytes);
+      file.write(batches, positionBytes);
     } catch (IOException e) {
-      doubt = e;
+      writeFailure = e;
       throw e;
     } finally {
-      file.release();
+      handle.release();
     }
   }
 
   /**
-   * Makes the bytes of {@link #overwrite} durable. Discards loaded indexes, since they may lack the
-   * repaired batches.
+   * Fsyncs the data written by {@link #overwrite}. Discards cached indexes, because they may omit
+   * the repaired batches.
    */
-  public void forceOverwritten() throws IOException {
-    DiskFile open = file.acquire();
+  public void flushRepairs() throws IOException {
+    DiskFile file = handle.acquire();
     try {
-      open.force();
+      file.force();
     } catch (IOException e) {
-      doubt = e;
+      writeFailure = e;
       throw e;
     } finally {
-      file.release();
+      handle.release();
     }
-    loadedIndexes = new SoftReference<>(null);
+    cachedIndexes = new SoftReference<>(null);
   }
 
   /**
-   * Returns the state that {@link Unforced#force} has to make durable; empty if there is none.
-   * Called by the apply thread.
+   * Captures the state that {@link PendingFlush#flush} must make durable, or returns empty if there
+   * is nothing to flush. Called by the apply thread.
    */
-  public Optional<Unforced> unforced() {
-    SegmentEnd now = extent;
-    SegmentIndexes held = indexes;
-    boolean forced = forcedBytes >= now.summary.sizeBytes() && (held == null || !now.closed);
-    return forced && doubt == null ? Optional.empty() : Optional.of(unforced(now, held));
+  public Optional<PendingFlush> pendingFlush() {
+    State current = state;
+    SegmentIndexes inMemory = indexes;
+    boolean flushed =
+        flushedBytes >= current.summary.sizeBytes() && (inMemory == null || !current.closed);
+    return flushed && writeFailure == null
+        ? Optional.empty()
+        : Optional.of(pendingFlush(current, inMemory));
   }
 
-  private Unforced unforced(SegmentEnd now, @Nullable SegmentIndexes held) {
-    int offsetEntries = held == null ? 0 : held.offsets().count();
-    int timeEntries = held == null ? 0 : held.times().count();
-    return new Unforced(
-        this, now.summary.sizeBytes(), now.closed, held, offsetEntries, timeEntries);
+  private PendingFlush pendingFlush(State current, @Nullable SegmentIndexes inMemory) {
+    int offsetEntries = inMemory == null ? 0 : inMemory.offsetIndex().count();
+    int timeEntries = inMemory == null ? 0 : inMemory.timeIndex().count();
+    return new PendingFlush(
+        this, current.summary.sizeBytes(), current.closed, inMemory, offsetEntries, timeEntries);
   }
 
   /**
-   * The state of a segment at one moment, not yet durable.
+   * A point-in-time state of a segment that is not yet durable.
    *
-   * @param indexes null if they are on disk
+   * @param indexes the indexes to write, or null if they are already on disk
    */
-  public record Unforced(
+  public record PendingFlush(
       Segment segment,
       long sizeBytes,
       boolean closed,
@@ -316,179 +331,194 @@ public final class Segment {
       int offsetEntries,
       int timeEntries) {
     /**
-     * Forces the log file and writes the indexes. Called by the checkpoint thread or by a restore,
-     * one at a time.
+     * Fsyncs the log file and writes the indexes. Called by the checkpoint thread or during a
+     * restore, never concurrently.
      */
-    public void force() throws IOException {
-      segment.forceLog(sizeBytes);
+    public void flush() throws IOException {
+      segment.flushLog(sizeBytes);
       segment.writeIndexes(this);
     }
   }
 
-  /** Deletes the files. Open readers may finish; new ones fail. */
-  public void remove() throws IOException {
+  /** Closes and deletes the segment's files. Reads in progress may finish; new reads fail. */
+  public void delete() throws IOException {
     close();
     for (String suffix :
-        new String[] {SegmentNames.OFFSET_INDEX, SegmentNames.TIME_INDEX, SegmentNames.LOG}) {
-      disk.delete(directory.resolve(SegmentNames.name(extent.summary, suffix)));
+        new String[] {
+          SegmentNames.OFFSET_INDEX_SUFFIX, SegmentNames.TIME_INDEX_SUFFIX, SegmentNames.LOG_SUFFIX
+        }) {
+      disk.delete(directory.resolve(SegmentNames.fileName(state.summary, suffix)));
     }
   }
 
   public void close() throws IOException {
-    file.close();
+    handle.close();
   }
 
   /**
-   * Opens the segment for appending, during a restore. The indexes on disk are trusted up to the
-   * last entry that leads to its batch. Headers behind that entry are read. Indexes that cannot be
-   * trusted are rebuilt.
+   * Makes the segment appendable during a restore. If the last entries of the on-disk indexes match
+   * their batches, only the batch headers after them are scanned. Otherwise, the indexes are
+   * rebuilt.
    *
-   * @return whether the indexes were rebuilt and are complete, so that they should be written
+   * @return true if the indexes were rebuilt and are complete, and should therefore be written
    */
-  public boolean reopen() throws IOException {
-    SegmentEnd now = extent;
-    Optional<SegmentIndexes> trusted =
-        using(open -> SegmentIndexes.loadTail(disk, directory, tail(open, bounds())));
-    SegmentIndexes found = trusted.isPresent() ? trusted.get() : scan(now, false);
-    indexes = found;
-    extent = new SegmentEnd(now.summary, now.nextOffset, false);
-    return trusted.isEmpty() && !found.isPartial();
+  public boolean reopenForAppend() throws IOException {
+    State current = state;
+    Optional<SegmentIndexes> loaded =
+        withFile(file -> SegmentIndexes.loadActive(disk, directory, indexScanner(file, bounds())));
+    SegmentIndexes recovered = loaded.isPresent() ? loaded.get() : buildIndexes(current, false);
+    indexes = recovered;
+    state = new State(current.summary, current.nextOffset, false);
+    return loaded.isEmpty() && !recovered.isPartial();
   }
 
-  private IndexTail tail(DiskFile open, SegmentVerifier.SurveyBounds within) {
-    return new IndexTail(open, file.path(), within, indexIntervalBytes);
+  private IndexScanner indexScanner(DiskFile file, SegmentVerifier.Bounds scanBounds) {
+    return new IndexScanner(file, handle.path(), scanBounds, indexIntervalBytes);
   }
 
-  /** Returns whether neither index has an entry; valid after {@link #reopen}. */
+  /** Returns whether both indexes are empty. Valid after {@link #reopenForAppend}. */
   public boolean indexesAreEmpty() {
-    return held().offsets().count() == 0 && held().times().count() == 0;
+    return activeIndexes().offsetIndex().count() == 0 && activeIndexes().timeIndex().count() == 0;
   }
 
-  /** Writes rebuilt indexes, during a restore. */
+  /** Writes the rebuilt indexes to disk during a restore. */
   public void writeIndexes() throws IOException {
-    writeIndexes(unforced(extent, held()));
+    writeIndexes(pendingFlush(state, activeIndexes()));
   }
 
   /**
-   * Builds indexes from the batches: by their headers or, if the headers do not fit, from whole
-   * batches only.
+   * Builds indexes from the batch headers. If the headers are inconsistent, indexes only the intact
+   * batches.
    */
-  private SegmentIndexes scan(SegmentEnd of, boolean closed) throws IOException {
-    SegmentVerifier.SurveyBounds within =
-        new SegmentVerifier.SurveyBounds(of.summary, of.nextOffset);
-    SegmentIndexes made =
-        using(
-            open -> {
-              IndexTail all = tail(open, within);
-              SegmentIndexes empty = SegmentIndexes.empty(of.summary.baseOffset());
-              return all.walk(empty, 0, of.summary.baseOffset()) ? empty : all.survey();
+  private SegmentIndexes buildIndexes(State snapshot, boolean closed) throws IOException {
+    SegmentVerifier.Bounds scanBounds =
+        new SegmentVerifier.Bounds(snapshot.summary, snapshot.nextOffset);
+    SegmentIndexes newIndexes =
+        withFile(
+            file -> {
+              IndexScanner scanner = indexScanner(file, scanBounds);
+              SegmentIndexes fromHeaders = SegmentIndexes.empty(snapshot.summary.baseOffset());
+              return scanner.indexFrom(fromHeaders, 0, snapshot.summary.baseOffset())
+                  ? fromHeaders
+                  : scanner.indexIntactBatches();
             });
     if (closed) {
-      made.close();
+      newIndexes.seal();
     }
-    return made;
-  }
-
-  /** Returns indexes that are built anew, since an entry did not lead to its batch. */
-  SegmentIndexes rebuildAfter(WrongIndexException wrong) throws IOException {
-    SegmentEnd now = extent;
-    SegmentIndexes made = scan(now, now.closed);
-    if (!now.closed) {
-      rebuilt = new Rebuilt(made, now.summary.sizeBytes(), now.nextOffset);
-      if (extent.closed) {
-        rebuilt = null;
-      }
-    } else if (made.isPartial()) {
-      loadedIndexes = new SoftReference<>(made);
-    } else {
-      indexes = made;
-    }
-    LOG.warn("rebuilt index: file={} reason={}", file.path(), wrong.getMessage());
-    return made;
+    return newIndexes;
   }
 
   /**
-   * Continues with indexes that a reader had to rebuild. Called by the apply thread before it
-   * appends or closes the segment.
+   * Rebuilds and returns the indexes after they were found to be missing or inconsistent with the
+   * batches.
    */
-  private void adoptRebuilt() throws IOException {
-    Rebuilt found = rebuilt;
-    if (found == null) {
+  SegmentIndexes rebuildIndexes(CorruptIndexException cause) throws IOException {
+    State current = state;
+    SegmentIndexes newIndexes = buildIndexes(current, current.closed);
+    if (!current.closed) {
+      pendingRebuild =
+          new RebuiltIndexes(newIndexes, current.summary.sizeBytes(), current.nextOffset);
+      if (state.closed) {
+        pendingRebuild = null;
+      }
+    } else if (newIndexes.isPartial()) {
+      cachedIndexes = new SoftReference<>(newIndexes);
+    } else {
+      indexes = newIndexes;
+    }
+    LOG.warn("rebuilt index: file={} reason={}", handle.path(), cause.getMessage());
+    return newIndexes;
+  }
+
+  /**
+   * Extends any indexes that a reader rebuilt to the end of the segment, and switches to them.
+   * Called by the apply thread before it appends to or seals the segment.
+   */
+  private void adoptRebuiltIndexes() throws IOException {
+    RebuiltIndexes rebuilt = pendingRebuild;
+    if (rebuilt == null) {
       return;
     }
-    rebuilt = null;
+    pendingRebuild = null;
     boolean isComplete =
-        using(open -> tail(open, bounds()).walk(found.indexes, found.sizeBytes, found.nextOffset));
+        withFile(
+            file ->
+                indexScanner(file, bounds())
+                    .indexFrom(rebuilt.indexes, rebuilt.sizeBytes, rebuilt.nextOffset));
     if (isComplete) {
-      indexes = found.indexes;
+      indexes = rebuilt.indexes;
     }
   }
 
-  /** The indexes of an open segment, which are always in memory. */
-  private SegmentIndexes held() {
+  /** Returns the indexes of an active segment, which are always in memory. */
+  private SegmentIndexes activeIndexes() {
     return Objects.requireNonNull(indexes, "the segment is closed");
   }
 
-  /** Returns the indexes, as far as they are known; those of an open segment grow. */
+  /**
+   * Returns the indexes, loading or rebuilding them if necessary. Those of an active segment keep
+   * growing.
+   */
   SegmentIndexes indexes() throws IOException {
-    Rebuilt better = rebuilt;
-    SegmentIndexes held = better == null || extent.closed ? indexes : better.indexes;
-    if (held == null) {
-      held = loadedIndexes.get();
+    RebuiltIndexes rebuilt = pendingRebuild;
+    SegmentIndexes inMemory = rebuilt == null || state.closed ? indexes : rebuilt.indexes;
+    if (inMemory == null) {
+      inMemory = cachedIndexes.get();
     }
-    if (held != null) {
-      return held;
+    if (inMemory != null) {
+      return inMemory;
     }
     Optional<SegmentIndexes> loaded =
-        using(open -> SegmentIndexes.load(disk, directory, tail(open, bounds())));
+        withFile(file -> SegmentIndexes.loadClosed(disk, directory, indexScanner(file, bounds())));
     if (loaded.isEmpty()) {
-      return rebuildAfter(new WrongIndexException("missing, out of order or cut"));
+      return rebuildIndexes(
+          new CorruptIndexException("index is missing, out of order or truncated"));
     }
-    loadedIndexes = new SoftReference<>(loaded.get());
+    cachedIndexes = new SoftReference<>(loaded.get());
     return loaded.get();
   }
 
-  private void forceLog(long upToBytes) throws IOException {
-    if (doubt != null) {
-      throw new IOException("an earlier write failed: file=" + file.path(), doubt);
+  private void flushLog(long upToBytes) throws IOException {
+    if (writeFailure != null) {
+      throw new IOException("an earlier write failed: file=" + handle.path(), writeFailure);
     }
-    if (upToBytes <= forcedBytes) {
+    if (upToBytes <= flushedBytes) {
       return;
     }
-    DiskFile open = file.acquire();
+    DiskFile file = handle.acquire();
     try {
-      open.force();
+      file.force();
     } finally {
-      file.release();
+      handle.release();
     }
-    forcedBytes = upToBytes;
+    flushedBytes = upToBytes;
   }
 
-  private void writeIndexes(Unforced unforced) throws IOException {
-    SegmentIndexes held = unforced.indexes;
-    if (held == null) {
+  private void writeIndexes(PendingFlush pending) throws IOException {
+    SegmentIndexes inMemory = pending.indexes;
+    if (inMemory == null) {
       return;
     }
-    int entries = unforced.offsetEntries;
-    if (held.isPartial()) {
-      letGo(unforced);
+    int entries = pending.offsetEntries;
+    if (inMemory.isPartial()) {
+      releaseIndexes(pending);
       return;
     }
-    if (!unforced.closed && entries == writtenOffsetEntries) {
+    if (!pending.closed && entries == writtenOffsetEntries) {
       return;
     }
-    held.write(disk, directory, extent.summary, entries, unforced.timeEntries, unforced.closed);
+    inMemory.write(disk, directory, state.summary, entries, pending.timeEntries, pending.closed);
     writtenOffsetEntries = entries;
-    letGo(unforced);
+    releaseIndexes(pending);
   }
 
   /**
-   * Releases a closed segment's indexes, unless a reader has replaced them meanwhile. They are on
-   * disk, or they lack damaged batches and are never written.
+   * Demotes a closed segment's indexes to a soft reference, unless a reader has replaced them
+   * concurrently. They are either on disk, or partial and therefore never written.
    */
-  private void letGo(Unforced unforced) {
-    if (unforced.closed && INDEXES.compareAndSet(this, unforced.indexes, null)) {
-      loadedIndexes = new SoftReference<>(unforced.indexes);
+  private void releaseIndexes(PendingFlush pending) {
+    if (pending.closed && INDEXES.compareAndSet(this, pending.indexes, null)) {
+      cachedIndexes = new SoftReference<>(pending.indexes);
     }
   }
 }

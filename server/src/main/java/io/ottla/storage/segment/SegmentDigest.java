@@ -3,14 +3,14 @@ package io.ottla.storage.segment;
 import java.util.List;
 
 /**
- * A digest of the first bytes of a segment's {@code .log} file, as they are on disk. Immutable.
+ * The digest of a prefix of a segment's {@code .log} file, as stored on disk. Immutable.
  *
- * @param sha256 in hexadecimal digits
- * @param sizeBytes the number of bytes read
- * @param damage the damage in these bytes
+ * @param sha256 the SHA-256 of the prefix, in hexadecimal
+ * @param sizeBytes the length of the prefix
+ * @param corruptRanges the corrupt ranges within the prefix
  */
-public record SegmentDigest(String sha256, long sizeBytes, List<DamagedRange> damage) {
+public record SegmentDigest(String sha256, long sizeBytes, List<CorruptRange> corruptRanges) {
   public SegmentDigest {
-    damage = List.copyOf(damage);
+    corruptRanges = List.copyOf(corruptRanges);
   }
 }

@@ -8,26 +8,27 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * The two indexes of one segment, in memory. New entries follow Kafka's rule, which depends only on
- * the batches and the interval.
+ * The in-memory offset and time indexes of one segment. Entries are added as in Kafka, so they
+ * depend only on the batches and the index interval.
  *
- * <p>One writer; any thread may look up entries.
+ * <p>A single writer appends; any thread may look up entries.
  */
 final class SegmentIndexes {
   private final long baseOffset;
-  private final OffsetIndex offsets;
-  private final TimeIndex times;
-  private final boolean proven;
+  private final OffsetIndex offsetIndex;
+  private final TimeIndex timeIndex;
+  private final boolean trusted;
   private boolean partial;
-  private long bytesSinceEntry;
+  private long bytesSinceLastEntry;
   private long maxTimestampMs = -1;
   private long offsetOfMaxTimestamp;
 
-  private SegmentIndexes(long baseOffset, OffsetIndex offsets, TimeIndex times, boolean proven) {
+  private SegmentIndexes(
+      long baseOffset, OffsetIndex offsetIndex, TimeIndex timeIndex, boolean trusted) {
     this.baseOffset = baseOffset;
-    this.offsets = offsets;
-    this.times = times;
-    this.proven = proven;
+    this.offsetIndex = offsetIndex;
+    this.timeIndex = timeIndex;
+    this.trusted = trusted;
   }
 
   /** Returns the indexes of an empty segment. */
@@ -36,141 +37,160 @@ final class SegmentIndexes {
   }
 
   /**
-   * Loads the indexes of an open segment's files, as far as they belong to the segment, and adds
-   * the batches behind them. The result is empty if the indexes are not certainly right.
+   * Loads the index files of the active segment, drops entries past its end, and replays the
+   * batches after the last entry. Returns empty unless all of the following hold:
    *
-   * <p>They are right if the last entries lead to the batches that they describe. From there the
-   * headers must lead to the segment's end, without requiring an entry that does not exist. The
-   * latest time must also be the segment's.
+   * <ul>
+   *   <li>The last entry of each index matches its batch.
+   *   <li>The batch headers after it are contiguous up to the end of the segment, and need no
+   *       further entry.
+   *   <li>The resulting maximum timestamp equals that of the segment.
+   * </ul>
    */
-  static Optional<SegmentIndexes> loadTail(Disk disk, Path directory, IndexTail tail)
+  static Optional<SegmentIndexes> loadActive(Disk disk, Path directory, IndexScanner scanner)
       throws IOException {
-    SegmentVerifier.SurveyBounds bounds = tail.bounds();
+    SegmentVerifier.Bounds bounds = scanner.bounds();
     SegmentSummary segment = bounds.summary();
-    Path offsetFile = directory.resolve(SegmentNames.name(segment, SegmentNames.OFFSET_INDEX));
-    Path timeFile = directory.resolve(SegmentNames.name(segment, SegmentNames.TIME_INDEX));
+    Path offsetFile =
+        directory.resolve(SegmentNames.fileName(segment, SegmentNames.OFFSET_INDEX_SUFFIX));
+    Path timeFile =
+        directory.resolve(SegmentNames.fileName(segment, SegmentNames.TIME_INDEX_SUFFIX));
     if (!disk.exists(offsetFile) || !disk.exists(timeFile)) {
       return Optional.empty();
     }
-    Optional<OffsetIndex> offsets =
+    Optional<OffsetIndex> offsetIndex =
         OffsetIndex.decode(disk.readAll(offsetFile), Long.MAX_VALUE, Long.MAX_VALUE);
-    Optional<TimeIndex> times =
+    Optional<TimeIndex> timeIndex =
         TimeIndex.decode(disk.readAll(timeFile), Long.MAX_VALUE, Long.MAX_VALUE);
-    if (offsets.isEmpty() || times.isEmpty()) {
+    if (offsetIndex.isEmpty() || timeIndex.isEmpty()) {
       return Optional.empty();
     }
     long baseOffset = segment.baseOffset();
-    OffsetIndex kept = offsets.get().cutTo(bounds.nextOffset() - baseOffset, segment.sizeBytes());
-    int last = kept.count() - 1;
-    if (last < 0) {
+    OffsetIndex truncated =
+        offsetIndex.get().truncatedTo(bounds.nextOffset() - baseOffset, segment.sizeBytes());
+    int lastEntry = truncated.count() - 1;
+    if (lastEntry < 0) {
       return Optional.empty();
     }
-    SegmentIndexes made =
-        new SegmentIndexes(baseOffset, kept, times.get().cutTo(kept.relativeOffset(last)), false);
-    return tail.leadsTo(made) && made.takeTail(tail) ? Optional.of(made) : Optional.empty();
+    SegmentIndexes indexes =
+        new SegmentIndexes(
+            baseOffset,
+            truncated,
+            timeIndex.get().truncatedTo(truncated.relativeOffset(lastEntry)),
+            false);
+    return scanner.lastEntriesMatch(indexes) && indexes.replayTail(scanner)
+        ? Optional.of(indexes)
+        : Optional.empty();
   }
 
   /**
-   * Walks from the last entry to the end; returns false if the batches do not produce exactly these
-   * indexes.
+   * Replays the batches from the last entry to the end of the segment. Returns false if they are
+   * inconsistent with these indexes.
    */
-  private boolean takeTail(IndexTail tail) throws IOException {
-    int last = offsets.count() - 1;
-    int latest = times.count() - 1;
-    if (latest >= 0) {
-      maxTimestampMs = times.timestampMs(latest);
-      offsetOfMaxTimestamp = baseOffset + times.relativeOffset(latest);
+  private boolean replayTail(IndexScanner scanner) throws IOException {
+    int lastEntry = offsetIndex.count() - 1;
+    int lastTimeEntry = timeIndex.count() - 1;
+    if (lastTimeEntry >= 0) {
+      maxTimestampMs = timeIndex.timestampMs(lastTimeEntry);
+      offsetOfMaxTimestamp = baseOffset + timeIndex.relativeOffset(lastTimeEntry);
     }
-    long positionBytes = offsets.positionBytes(last);
-    boolean isWhole = tail.walk(this, positionBytes, tail.baseOffset());
-    return isWhole
-        && offsets.count() == last + 1
-        && maxTimestampMs == tail.bounds().summary().maxTimestampMs();
+    long positionBytes = offsetIndex.positionBytes(lastEntry);
+    boolean reachedEnd = scanner.indexFrom(this, positionBytes, scanner.lastIndexedBaseOffset());
+    return reachedEnd
+        && offsetIndex.count() == lastEntry + 1
+        && maxTimestampMs == scanner.bounds().summary().maxTimestampMs();
   }
 
   /**
-   * Loads the indexes of a closed segment's files. The result is empty if an index is missing,
-   * cannot belong to the segment, or ends early. An index ends early if a later batch requires an
-   * entry, or if the latest time has none.
+   * Loads the index files of a closed segment. Returns empty if either is missing, inconsistent
+   * with the segment, or truncated. An index is truncated if it lacks an entry for a later batch or
+   * for the maximum timestamp.
    */
-  static Optional<SegmentIndexes> load(Disk disk, Path directory, IndexTail tail)
+  static Optional<SegmentIndexes> loadClosed(Disk disk, Path directory, IndexScanner scanner)
       throws IOException {
-    SegmentVerifier.SurveyBounds bounds = tail.bounds();
+    SegmentVerifier.Bounds bounds = scanner.bounds();
     SegmentSummary segment = bounds.summary();
     long baseOffset = segment.baseOffset();
-    Path offsetFile = directory.resolve(SegmentNames.name(segment, SegmentNames.OFFSET_INDEX));
-    Path timeFile = directory.resolve(SegmentNames.name(segment, SegmentNames.TIME_INDEX));
+    Path offsetFile =
+        directory.resolve(SegmentNames.fileName(segment, SegmentNames.OFFSET_INDEX_SUFFIX));
+    Path timeFile =
+        directory.resolve(SegmentNames.fileName(segment, SegmentNames.TIME_INDEX_SUFFIX));
     if (!disk.exists(offsetFile) || !disk.exists(timeFile)) {
       return Optional.empty();
     }
     long offsetCount = bounds.nextOffset() - baseOffset;
-    Optional<OffsetIndex> offsets =
+    Optional<OffsetIndex> offsetIndex =
         OffsetIndex.decode(disk.readAll(offsetFile), offsetCount, segment.sizeBytes());
-    Optional<TimeIndex> times =
+    Optional<TimeIndex> timeIndex =
         TimeIndex.decode(disk.readAll(timeFile), offsetCount, segment.maxTimestampMs());
-    if (offsets.isEmpty()
-        || times.isEmpty()
-        || times.get().latestTimestampMs() != segment.maxTimestampMs()) {
+    if (offsetIndex.isEmpty()
+        || timeIndex.isEmpty()
+        || timeIndex.get().lastTimestampMs() != segment.maxTimestampMs()) {
       return Optional.empty();
     }
-    SegmentIndexes made = new SegmentIndexes(baseOffset, offsets.get(), times.get(), false);
-    return tail.isMissing(made) ? Optional.empty() : Optional.of(made);
+    SegmentIndexes indexes =
+        new SegmentIndexes(baseOffset, offsetIndex.get(), timeIndex.get(), false);
+    return scanner.hasMissingEntries(indexes) ? Optional.empty() : Optional.of(indexes);
   }
 
   /**
-   * Returns whether the indexes were built from the batches themselves. If not, a mismatch between
-   * an entry and its batch is the index's fault.
+   * Returns whether the indexes were built from the batches rather than loaded from disk. For
+   * loaded indexes, a mismatch between an entry and its batch is attributed to the index.
    */
-  boolean proven() {
-    return proven;
+  boolean isTrusted() {
+    return trusted;
   }
 
   /**
-   * Returns whether damaged batches are missing in the indexes. Such indexes serve to find whole
-   * batches, but are never written.
+   * Returns whether the indexes omit corrupt batches. Partial indexes can locate intact batches,
+   * but are never written to disk.
    */
   boolean isPartial() {
     return partial;
   }
 
-  /** Notes that some of the segment's batches could not be read. */
-  void lacksDamaged() {
+  /** Records that some batches could not be read, and are not indexed. */
+  void markPartial() {
     partial = true;
   }
 
-  OffsetIndex offsets() {
-    return offsets;
+  OffsetIndex offsetIndex() {
+    return offsetIndex;
   }
 
-  TimeIndex times() {
-    return times;
+  TimeIndex timeIndex() {
+    return timeIndex;
   }
 
-  /** Notes a batch that was written. */
+  /** Accounts for an appended batch, adding index entries if the interval has been exceeded. */
   void append(
-      long lastOffset, long batchTimestampMs, long positionBytes, int sizeBytes, int interval) {
+      long lastOffset,
+      long batchTimestampMs,
+      long positionBytes,
+      int sizeBytes,
+      int intervalBytes) {
     if (batchTimestampMs > maxTimestampMs) {
       maxTimestampMs = batchTimestampMs;
       offsetOfMaxTimestamp = lastOffset;
     }
-    if (bytesSinceEntry > interval) {
-      offsets.append((int) (lastOffset - baseOffset), (int) positionBytes);
-      appendTime();
-      bytesSinceEntry = 0;
+    if (bytesSinceLastEntry > intervalBytes) {
+      offsetIndex.append((int) (lastOffset - baseOffset), (int) positionBytes);
+      appendTimeEntry();
+      bytesSinceLastEntry = 0;
     }
-    bytesSinceEntry += sizeBytes;
+    bytesSinceLastEntry += sizeBytes;
   }
 
-  /** Adds an entry for the latest time, since the segment is closed. */
-  void close() {
-    appendTime();
+  /** Adds the final time index entry, for the maximum timestamp, when the segment is closed. */
+  void seal() {
+    appendTimeEntry();
   }
 
   /**
-   * Writes the first entries to both files.
+   * Replaces both index files with the given numbers of leading entries.
    *
-   * @param segment the segment of these indexes
-   * @param force whether to make the files' bytes durable; their names are not
+   * @param segment the segment that these indexes belong to
+   * @param fsync whether to fsync the files; the directory is not fsynced
    */
   void write(
       Disk disk,
@@ -178,28 +198,30 @@ final class SegmentIndexes {
       SegmentSummary segment,
       int offsetCount,
       int timeCount,
-      boolean force)
+      boolean fsync)
       throws IOException {
-    Path offsetFile = directory.resolve(SegmentNames.name(segment, SegmentNames.OFFSET_INDEX));
-    write(disk, offsetFile, offsets.encode(offsetCount), force);
-    Path timeFile = directory.resolve(SegmentNames.name(segment, SegmentNames.TIME_INDEX));
-    write(disk, timeFile, times.encode(timeCount), force);
+    Path offsetFile =
+        directory.resolve(SegmentNames.fileName(segment, SegmentNames.OFFSET_INDEX_SUFFIX));
+    writeAtomically(disk, offsetFile, offsetIndex.encode(offsetCount), fsync);
+    Path timeFile =
+        directory.resolve(SegmentNames.fileName(segment, SegmentNames.TIME_INDEX_SUFFIX));
+    writeAtomically(disk, timeFile, timeIndex.encode(timeCount), fsync);
   }
 
-  private void appendTime() {
-    times.append(maxTimestampMs, (int) (offsetOfMaxTimestamp - baseOffset));
+  private void appendTimeEntry() {
+    timeIndex.maybeAppend(maxTimestampMs, (int) (offsetOfMaxTimestamp - baseOffset));
   }
 
-  private static void write(Disk disk, Path path, ByteBuffer bytes, boolean force)
+  private static void writeAtomically(Disk disk, Path path, ByteBuffer bytes, boolean fsync)
       throws IOException {
-    Path beside = path.resolveSibling(path.getFileName() + ".tmp");
-    disk.delete(beside);
-    try (DiskFile file = disk.open(beside, Disk.OpenMode.CREATE)) {
+    Path tempFile = path.resolveSibling(path.getFileName() + ".tmp");
+    disk.delete(tempFile);
+    try (DiskFile file = disk.open(tempFile, Disk.OpenMode.CREATE)) {
       file.write(bytes, 0);
-      if (force) {
+      if (fsync) {
         file.force();
       }
     }
-    disk.rename(beside, path);
+    disk.rename(tempFile, path);
   }
 }

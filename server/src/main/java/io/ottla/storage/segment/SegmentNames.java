@@ -7,24 +7,24 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The names of a segment's files. They contain the base offset in 20 digits, so that they sort by
- * offset, and the number of compactions, if any.
+ * Formats and parses segment file names. A name consists of a stem and a suffix. The stem is the
+ * base offset, padded to 20 digits so that names sort by offset, followed by the compaction count
+ * unless it is zero.
  *
  * <pre>{@code
- * 00000000000000001000.log        as it was written
+ * 00000000000000001000.log        never compacted
  * 00000000000000001000.2.log      compacted twice
  * }</pre>
  *
- * A compacted segment has the base offset of the first segment that it replaces. An older
- * checkpoint still names that segment's files, so the names must differ. The part in front of the
- * suffix is the stem.
+ * <p>A compacted segment has the same base offset as the first segment that it replaces. Their file
+ * names must differ, because an older checkpoint still references the replaced files.
  */
 public final class SegmentNames {
-  public static final String LOG = ".log";
-  public static final String OFFSET_INDEX = ".index";
-  public static final String TIME_INDEX = ".timeindex";
+  public static final String LOG_SUFFIX = ".log";
+  public static final String OFFSET_INDEX_SUFFIX = ".index";
+  public static final String TIME_INDEX_SUFFIX = ".timeindex";
 
-  private static final Pattern NAME =
+  private static final Pattern FILE_NAME_PATTERN =
       Pattern.compile("(\\d{20}(?:\\.\\d+)?)\\.(?:log|index|timeindex)(?:\\.tmp)?");
 
   private SegmentNames() {}
@@ -35,13 +35,13 @@ public final class SegmentNames {
         : String.format(Locale.ROOT, "%020d.%d", baseOffset, compactions);
   }
 
-  public static String name(SegmentSummary segment, String suffix) {
+  public static String fileName(SegmentSummary segment, String suffix) {
     return stem(segment.baseOffset(), segment.compactions()) + suffix;
   }
 
-  /** Returns the stem of a segment's file; empty for other files. */
+  /** Returns the stem of a file name, or empty if the file does not belong to a segment. */
   public static Optional<String> stem(Path file) {
-    Matcher matcher = NAME.matcher(file.getFileName().toString());
+    Matcher matcher = FILE_NAME_PATTERN.matcher(file.getFileName().toString());
     return matcher.matches() ? Optional.of(matcher.group(1)) : Optional.empty();
   }
 }

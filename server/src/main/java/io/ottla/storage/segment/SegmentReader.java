@@ -13,64 +13,66 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * A single read of a segment's file, below a published size. Has one owner and is used once.
+ * Performs one read or lookup in a segment file, below its published size. Single use; not
+ * thread-safe.
  *
- * <p>An index entry is followed only if it leads to the batch that it describes. Every batch must
- * begin where the one before it ended, since the checksum does not cover the base offset.
+ * <p>An index entry is used only if it matches the batch that it points to. Each batch must start
+ * at the offset where the previous one ends; this is checked explicitly, because the checksum does
+ * not cover the base offset.
  *
- * @param file stays open while this object is used
- * @param sizeBytes the size of the part that may be read
- * @param judge the log's judge
+ * @param file the segment file, which must stay open while this reader is in use
+ * @param sizeBytes the published size of the segment
+ * @param verifier the log's batch verifier
  */
 record SegmentReader(
-    DiskFile file, Path path, long baseOffset, long sizeBytes, BatchVerifier judge) {
+    DiskFile file, Path path, long baseOffset, long sizeBytes, BatchVerifier verifier) {
   /**
-   * The number of bytes read beyond the requested size, so that a batch a little further on is
-   * included.
+   * Extra bytes to read, because the requested batch may start some distance after the index entry.
    */
-  private static final int READ_AHEAD_BYTES = 2 * OffsetIndex.USUAL_INTERVAL_BYTES;
+  private static final int READ_AHEAD_BYTES = 2 * OffsetIndex.DEFAULT_INTERVAL_BYTES;
 
   /** See {@link Segment#read}. */
   ByteBuffer read(SegmentIndexes indexes, long offset, int maxBytes, ReadTarget target)
       throws IOException {
-    int entry = indexes.offsets().floor(offset - baseOffset);
-    long positionBytes = entry < 0 ? 0 : indexes.offsets().positionBytes(entry);
+    int entry = indexes.offsetIndex().floor(offset - baseOffset);
+    long positionBytes = entry < 0 ? 0 : indexes.offsetIndex().positionBytes(entry);
     long expectedOffset = baseOffset;
     boolean checkEntry = entry >= 0;
     while (positionBytes < sizeBytes) {
       ByteBuffer chunk = readAt(positionBytes, (long) maxBytes + READ_AHEAD_BYTES, target);
       if (checkEntry) {
-        requireIndexed(indexes, entry, chunk, positionBytes);
+        verifyIndexEntry(indexes, entry, chunk, positionBytes);
         expectedOffset = chunk.getLong(BatchFormat.BASE_OFFSET);
         checkEntry = false;
       }
-      int at = 0;
-      while (at < chunk.limit()) {
-        int batchBytes = batchBytesAt(chunk, at, positionBytes, expectedOffset);
+      int positionInChunk = 0;
+      while (positionInChunk < chunk.limit()) {
+        int batchBytes = batchBytesAt(chunk, positionInChunk, positionBytes, expectedOffset);
         if (batchBytes == 0) {
           break;
         }
-        if (lastOffset(chunk, at) >= offset) {
-          return wholeBatches(
-              new FoundBatch(chunk, at, positionBytes, batchBytes, expectedOffset),
+        if (lastOffset(chunk, positionInChunk) >= offset) {
+          return collectBatches(
+              new LocatedBatch(chunk, positionInChunk, positionBytes, batchBytes, expectedOffset),
               maxBytes,
               target);
         }
-        expectedOffset = lastOffset(chunk, at) + 1;
-        at += batchBytes;
+        expectedOffset = lastOffset(chunk, positionInChunk) + 1;
+        positionInChunk += batchBytes;
       }
-      if (at == 0) {
-        throw new CorruptBatchException("the file ends inside a batch").at(path, positionBytes);
+      if (positionInChunk == 0) {
+        throw new CorruptBatchException("the batch is truncated").withLocation(path, positionBytes);
       }
-      positionBytes += at;
+      positionBytes += positionInChunk;
     }
-    throw new CorruptBatchException("no batch reaches the offset").at(path, sizeBytes);
+    throw new CorruptBatchException("no batch contains the offset").withLocation(path, sizeBytes);
   }
 
-  /** See {@link SegmentTimes#firstSince}. */
-  Optional<TimedOffset> firstSince(SegmentIndexes indexes, long timestampMs, long fromOffset)
-      throws IOException {
-    BatchScanner scanner = new BatchScanner(file, path, startFor(indexes, timestampMs), sizeBytes);
+  /** See {@link SegmentTimestamps#findFirstAtOrAfter}. */
+  Optional<TimestampAndOffset> findFirstAtOrAfter(
+      SegmentIndexes indexes, long timestampMs, long fromOffset) throws IOException {
+    BatchScanner scanner =
+        new BatchScanner(file, path, scanStartPosition(indexes, timestampMs), sizeBytes);
     while (scanner.next()) {
       RecordBatch batch = scanner.readBatch();
       if (batch.maxTimestampMs() < timestampMs || batch.lastOffset() < fromOffset) {
@@ -78,60 +80,63 @@ record SegmentReader(
       }
       for (StoredRecord record : batch.records()) {
         if (record.timestampMs() >= timestampMs && record.offset() >= fromOffset) {
-          return Optional.of(new TimedOffset(record.offset(), record.timestampMs()));
+          return Optional.of(new TimestampAndOffset(record.offset(), record.timestampMs()));
         }
       }
     }
     return Optional.empty();
   }
 
-  /** See {@link SegmentTimes#latestTimestamp}. */
-  long latestTimestamp(SegmentIndexes indexes, long fromOffset) throws IOException {
-    int entry = indexes.offsets().floor(fromOffset - baseOffset);
-    long positionBytes = entry < 0 ? 0 : indexes.offsets().positionBytes(entry);
+  /** See {@link SegmentTimestamps#maxTimestamp}. */
+  long maxTimestamp(SegmentIndexes indexes, long fromOffset) throws IOException {
+    int entry = indexes.offsetIndex().floor(fromOffset - baseOffset);
+    long positionBytes = entry < 0 ? 0 : indexes.offsetIndex().positionBytes(entry);
     if (entry >= 0) {
-      requireIndexed(
+      verifyIndexEntry(
           indexes,
           entry,
           readAt(positionBytes, BatchFormat.HEADER_BYTES, ReadTarget.HEAP),
           positionBytes);
     }
     BatchScanner scanner = new BatchScanner(file, path, positionBytes, sizeBytes);
-    long latestMs = -1;
+    long maxTimestampMs = -1;
     while (scanner.next()) {
       if (scanner.baseOffset() >= fromOffset) {
-        latestMs = Math.max(latestMs, scanner.maxTimestampMs());
+        maxTimestampMs = Math.max(maxTimestampMs, scanner.maxTimestampMs());
       } else if (scanner.lastOffset() >= fromOffset) {
         for (StoredRecord record : scanner.readBatch().records()) {
-          latestMs =
-              record.offset() < fromOffset ? latestMs : Math.max(latestMs, record.timestampMs());
+          maxTimestampMs =
+              record.offset() < fromOffset
+                  ? maxTimestampMs
+                  : Math.max(maxTimestampMs, record.timestampMs());
         }
       }
     }
-    return latestMs;
+    return maxTimestampMs;
   }
 
-  /** See {@link SegmentTimes#offsetNear}. */
-  OptionalLong offsetNear(SegmentIndexes indexes, long timestampMs) throws IOException {
-    BatchScanner scanner = new BatchScanner(file, path, startFor(indexes, timestampMs), sizeBytes);
+  /** See {@link SegmentTimestamps#estimateOffset}. */
+  OptionalLong estimateOffset(SegmentIndexes indexes, long timestampMs) throws IOException {
+    BatchScanner scanner =
+        new BatchScanner(file, path, scanStartPosition(indexes, timestampMs), sizeBytes);
     while (scanner.next()) {
       if (scanner.maxTimestampMs() >= timestampMs) {
-        double lengthMs = scanner.maxTimestampMs() - scanner.baseTimestampMs();
-        double part =
-            lengthMs <= 0 ? 0 : Math.max(0, timestampMs - scanner.baseTimestampMs()) / lengthMs;
-        long steps = scanner.lastOffset() - scanner.baseOffset();
-        return OptionalLong.of(scanner.baseOffset() + (long) Math.ceil(part * steps));
+        double spanMs = scanner.maxTimestampMs() - scanner.baseTimestampMs();
+        double fraction =
+            spanMs <= 0 ? 0 : Math.max(0, timestampMs - scanner.baseTimestampMs()) / spanMs;
+        long offsetSpan = scanner.lastOffset() - scanner.baseOffset();
+        return OptionalLong.of(scanner.baseOffset() + (long) Math.ceil(fraction * offsetSpan));
       }
     }
     return OptionalLong.empty();
   }
 
-  /** See {@link SegmentTimes#timestampNear}. */
-  OptionalLong timestampNear(SegmentIndexes indexes, long offset) throws IOException {
-    int entry = indexes.offsets().floor(offset - baseOffset);
-    long positionBytes = entry < 0 ? 0 : indexes.offsets().positionBytes(entry);
+  /** See {@link SegmentTimestamps#estimateTimestamp}. */
+  OptionalLong estimateTimestamp(SegmentIndexes indexes, long offset) throws IOException {
+    int entry = indexes.offsetIndex().floor(offset - baseOffset);
+    long positionBytes = entry < 0 ? 0 : indexes.offsetIndex().positionBytes(entry);
     if (entry >= 0) {
-      requireIndexed(
+      verifyIndexEntry(
           indexes,
           entry,
           readAt(positionBytes, BatchFormat.HEADER_BYTES, ReadTarget.HEAP),
@@ -146,81 +151,85 @@ record SegmentReader(
     return OptionalLong.empty();
   }
 
-  /** Returns a position in front of the first batch that reaches the time. */
-  private long startFor(SegmentIndexes indexes, long timestampMs) throws IOException {
-    int timeEntry = indexes.times().lastBefore(timestampMs);
+  /**
+   * Returns a position at or before the first batch whose maximum timestamp is at least {@code
+   * timestampMs}.
+   */
+  private long scanStartPosition(SegmentIndexes indexes, long timestampMs) throws IOException {
+    int timeEntry = indexes.timeIndex().lastBefore(timestampMs);
     if (timeEntry < 0) {
       return 0;
     }
-    long offset = baseOffset + indexes.times().relativeOffset(timeEntry);
-    int entry = indexes.offsets().floor(offset - baseOffset);
-    long positionBytes = entry < 0 ? 0 : indexes.offsets().positionBytes(entry);
+    long offset = baseOffset + indexes.timeIndex().relativeOffset(timeEntry);
+    int entry = indexes.offsetIndex().floor(offset - baseOffset);
+    long positionBytes = entry < 0 ? 0 : indexes.offsetIndex().positionBytes(entry);
     if (entry >= 0) {
-      requireIndexed(
+      verifyIndexEntry(
           indexes,
           entry,
           readAt(positionBytes, BatchFormat.HEADER_BYTES, ReadTarget.HEAP),
           positionBytes);
     }
-    if (indexes.proven()) {
+    if (indexes.isTrusted()) {
       return positionBytes;
     }
     BatchScanner scanner = new BatchScanner(file, path, positionBytes, sizeBytes);
     while (scanner.next()) {
       if (scanner.lastOffset() >= offset) {
         if (scanner.lastOffset() != offset
-            || scanner.maxTimestampMs() != indexes.times().timestampMs(timeEntry)) {
+            || scanner.maxTimestampMs() != indexes.timeIndex().timestampMs(timeEntry)) {
           break;
         }
         return positionBytes;
       }
     }
-    throw new WrongIndexException("time entry %d fits no batch".formatted(timeEntry));
+    throw new CorruptIndexException(
+        "time index entry %d does not match any batch".formatted(timeEntry));
   }
 
-  /** Checks that the chunk begins with the batch that the entry describes. */
-  private void requireIndexed(
+  /** Checks that the chunk starts with the batch that the index entry describes. */
+  private void verifyIndexEntry(
       SegmentIndexes indexes, int entry, ByteBuffer chunk, long positionBytes) throws IOException {
-    long expected = baseOffset + indexes.offsets().relativeOffset(entry);
-    boolean fits;
+    long expectedLastOffset = baseOffset + indexes.offsetIndex().relativeOffset(entry);
+    boolean matches;
     try {
-      fits = BatchFormat.sizeBytesAt(chunk, 0) > 0 && lastOffset(chunk, 0) == expected;
+      matches = BatchFormat.sizeBytesAt(chunk, 0) > 0 && lastOffset(chunk, 0) == expectedLastOffset;
     } catch (CorruptBatchException e) {
-      fits = false;
+      matches = false;
     }
-    if (fits) {
+    if (matches) {
       return;
     }
-    String fact = "no batch that ends at offset " + expected;
-    throw indexes.proven()
-        ? new CorruptBatchException(fact).at(path, positionBytes)
-        : new WrongIndexException(fact);
+    String message = "index entry does not point to a batch with last offset " + expectedLastOffset;
+    throw indexes.isTrusted()
+        ? new CorruptBatchException(message).withLocation(path, positionBytes)
+        : new CorruptIndexException(message);
   }
 
   /**
-   * The batch that holds the offset.
+   * The batch that contains the requested offset.
    *
-   * @param chunk the bytes from {@code chunkPositionBytes} on
-   * @param start the batch's position in the chunk
-   * @param sizeBytes the size of the batch, which may reach beyond the chunk
+   * @param chunk the file content starting at {@code chunkPositionBytes}
+   * @param start the position of the batch within the chunk
+   * @param sizeBytes the size of the batch, which may extend past the chunk
    */
-  private record FoundBatch(
+  private record LocatedBatch(
       ByteBuffer chunk, int start, long chunkPositionBytes, int sizeBytes, long baseOffset) {}
 
-  private ByteBuffer wholeBatches(FoundBatch found, int maxBytes, ReadTarget target)
+  private ByteBuffer collectBatches(LocatedBatch first, int maxBytes, ReadTarget target)
       throws IOException {
-    ByteBuffer chunk = found.chunk;
-    int start = found.start;
-    long positionBytes = found.chunkPositionBytes + start;
-    if (found.sizeBytes > chunk.limit() - start) {
-      ByteBuffer batch = readAt(positionBytes, found.sizeBytes, target);
-      verify(batch, found.baseOffset, positionBytes);
+    ByteBuffer chunk = first.chunk;
+    int start = first.start;
+    long positionBytes = first.chunkPositionBytes + start;
+    if (first.sizeBytes > chunk.limit() - start) {
+      ByteBuffer batch = readAt(positionBytes, first.sizeBytes, target);
+      verify(batch, first.baseOffset, positionBytes);
       return batch;
     }
-    verify(chunk.slice(start, found.sizeBytes), found.baseOffset, positionBytes);
-    int end = start + found.sizeBytes;
+    verify(chunk.slice(start, first.sizeBytes), first.baseOffset, positionBytes);
+    int end = start + first.sizeBytes;
     long nextOffset = lastOffset(chunk, start) + 1;
-    while (end < chunk.limit() && isNextWhole(chunk, start, end, nextOffset, maxBytes)) {
+    while (end < chunk.limit() && canIncludeNext(chunk, start, end, nextOffset, maxBytes)) {
       nextOffset = lastOffset(chunk, end) + 1;
       end += BatchFormat.sizeBytesAt(chunk, end);
     }
@@ -228,16 +237,17 @@ record SegmentReader(
   }
 
   /**
-   * Returns whether an undamaged batch follows that fits into the result. Damage there is reported
-   * only when a reader asks for that batch.
+   * Returns whether the next batch is intact and fits in the result. Corruption in it is reported
+   * only when a reader requests that batch.
    */
-  private boolean isNextWhole(ByteBuffer chunk, int start, int end, long nextOffset, int maxBytes) {
+  private boolean canIncludeNext(
+      ByteBuffer chunk, int start, int end, long nextOffset, int maxBytes) {
     try {
       int size = BatchFormat.sizeBytesAt(chunk, end);
       if (size == 0 || size > chunk.limit() - end || end - start + (long) size > maxBytes) {
         return false;
       }
-      judge.verify(chunk.slice(end, size), nextOffset);
+      verifier.verify(chunk.slice(end, size), nextOffset);
       return true;
     } catch (CorruptBatchException e) {
       return false;
@@ -247,44 +257,47 @@ record SegmentReader(
   private void verify(ByteBuffer bytes, long expectedOffset, long positionBytes)
       throws CorruptBatchException {
     try {
-      judge.verify(bytes, expectedOffset);
+      verifier.verify(bytes, expectedOffset);
     } catch (CorruptBatchException e) {
-      throw e.at(path, positionBytes);
+      throw e.withLocation(path, positionBytes);
     }
   }
 
-  /** Returns the size of the batch at a position; 0 if its header reaches beyond the chunk. */
-  private int batchBytesAt(ByteBuffer chunk, int at, long chunkPositionBytes, long expectedOffset)
+  /** Returns the size of the batch at a position, or 0 if its header extends past the chunk. */
+  private int batchBytesAt(
+      ByteBuffer chunk, int positionInChunk, long chunkPositionBytes, long expectedOffset)
       throws CorruptBatchException {
     try {
-      int size = BatchFormat.sizeBytesAt(chunk, at);
-      if (size > 0 && chunk.getLong(at + BatchFormat.BASE_OFFSET) != expectedOffset) {
+      int size = BatchFormat.sizeBytesAt(chunk, positionInChunk);
+      if (size > 0 && chunk.getLong(positionInChunk + BatchFormat.BASE_OFFSET) != expectedOffset) {
         throw new CorruptBatchException(
-            "offset %d is expected, not %d"
-                .formatted(expectedOffset, chunk.getLong(at + BatchFormat.BASE_OFFSET)));
+            "expected base offset %d, but found %d"
+                .formatted(
+                    expectedOffset, chunk.getLong(positionInChunk + BatchFormat.BASE_OFFSET)));
       }
-      if (size > sizeBytes - chunkPositionBytes - at) {
-        throw new CorruptBatchException("the file ends inside a batch");
+      if (size > sizeBytes - chunkPositionBytes - positionInChunk) {
+        throw new CorruptBatchException("the batch is truncated");
       }
       return size;
     } catch (CorruptBatchException e) {
-      throw e.at(path, chunkPositionBytes + at);
+      throw e.withLocation(path, chunkPositionBytes + positionInChunk);
     }
   }
 
-  private static long lastOffset(ByteBuffer chunk, int at) {
-    return chunk.getLong(at + BatchFormat.BASE_OFFSET)
-        + chunk.getInt(at + BatchFormat.LAST_OFFSET_DELTA);
+  private static long lastOffset(ByteBuffer chunk, int positionInChunk) {
+    return chunk.getLong(positionInChunk + BatchFormat.BASE_OFFSET)
+        + chunk.getInt(positionInChunk + BatchFormat.LAST_OFFSET_DELTA);
   }
 
-  private ByteBuffer readAt(long positionBytes, long wantedBytes, ReadTarget target)
+  private ByteBuffer readAt(long positionBytes, long maxBytes, ReadTarget target)
       throws IOException {
-    int count = (int) Math.min(wantedBytes, sizeBytes - positionBytes);
-    ByteBuffer bytes = target.take(count);
-    int read = file.read(bytes, positionBytes);
-    if (read < count) {
-      throw new CorruptBatchException("the file has only %d more bytes".formatted(read))
-          .at(path, positionBytes);
+    int count = (int) Math.min(maxBytes, sizeBytes - positionBytes);
+    ByteBuffer bytes = target.allocate(count);
+    int bytesRead = file.read(bytes, positionBytes);
+    if (bytesRead < count) {
+      throw new CorruptBatchException(
+              "unexpected end of file after reading %d bytes".formatted(bytesRead))
+          .withLocation(path, positionBytes);
     }
     return bytes.flip();
   }

@@ -2,16 +2,16 @@ package io.ottla.storage.segment;
 
 import java.io.IOException;
 
-/** Measures parts of a segment by its index, without reading batches. Thread-safe. */
+/** Estimates sizes within a segment from its offset index, without reading batches. Thread-safe. */
 public record SegmentSizes(Segment segment) {
   /**
-   * Returns about the size of the batches from {@code offset} to the end, in bytes. The result may
-   * be too large by the distance of two index entries, never too small.
+   * Estimates the size of the batches from {@code offset} to the end of the segment. May
+   * overestimate by the distance between two index entries, but never underestimates.
    */
-  public long bytesFrom(long offset) throws IOException {
+  public long estimateBytesFrom(long offset) throws IOException {
     long sizeBytes = segment.summary().sizeBytes();
-    OffsetIndex offsets = segment.indexes().offsets();
-    int entry = offsets.floor(offset - segment.baseOffset());
-    return entry < 0 ? sizeBytes : Math.max(0, sizeBytes - offsets.positionBytes(entry));
+    OffsetIndex offsetIndex = segment.indexes().offsetIndex();
+    int entry = offsetIndex.floor(offset - segment.baseOffset());
+    return entry < 0 ? sizeBytes : Math.max(0, sizeBytes - offsetIndex.positionBytes(entry));
   }
 }

@@ -1,15 +1,16 @@
 package io.ottla.storage.segment;
 
 /**
- * One segment at one moment. Immutable.
+ * A snapshot of a segment's metadata. Immutable.
  *
- * @param compactions how often the segment was compacted; part of its files' names
- * @param sizeBytes the size of its {@code .log} file
- * @param lastAppendTimeMs the latest append time; meaningless while the segment is empty. A
- *     compacted segment has the latest append time of those that it replaces
- * @param maxTimestampMs the largest time of its records; -1 while it has none
- * @param firstAppendTimeMs the append time of its first batch; meaningless while the segment is
- *     empty. A compacted segment has that of the first segment that it replaces
+ * @param compactions the number of times that the segment has been compacted; part of its file
+ *     names
+ * @param sizeBytes the size of the {@code .log} file
+ * @param lastAppendTimeMs the latest append time; undefined if the segment is empty. A compacted
+ *     segment inherits the maximum of the segments that it replaces
+ * @param maxTimestampMs the largest record timestamp, or -1 if there is none
+ * @param firstAppendTimeMs the append time of the first batch; undefined if the segment is empty. A
+ *     compacted segment inherits it from the first segment that it replaces
  */
 public record SegmentSummary(
     long baseOffset,

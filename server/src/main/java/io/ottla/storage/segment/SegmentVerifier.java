@@ -11,23 +11,23 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Goes over a segment's batches and verifies each of them. Behind a damaged batch, it finds the
- * place where whole batches begin again. That is the end that the damaged header gives, if a batch
- * begins there. Otherwise it is the first whole batch that is followed by another batch or the
- * segment's end. Has one owner.
+ * Iterates over a segment and verifies each batch. Each step yields either an intact batch or a
+ * corrupt range. Not thread-safe.
  *
- * <p>Each step is one whole batch or one damaged range.
+ * <p>After a corrupt batch, iteration resumes at the end declared in its header, provided that an
+ * intact batch starts there. Otherwise, it searches for the first intact batch that is directly
+ * followed by another batch or by the end of the segment.
  */
 public final class SegmentVerifier {
   private static final int CHUNK_BYTES = 256 * 1024;
 
-  /** The most bytes of possible batches that one search verifies. */
-  private static final long MAX_SEARCHED_BYTES = 256L << 20;
+  /** The maximum total size of the candidate batches that one search verifies. */
+  private static final long MAX_CANDIDATE_BYTES = 256L << 20;
 
   private final DiskFile file;
   private final Path path;
-  private final SurveyBounds bounds;
-  private final BatchVerifier judge;
+  private final Bounds bounds;
+  private final BatchVerifier batchVerifier;
   private final ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES).limit(0);
   private long chunkPositionBytes;
   private long positionBytes;
@@ -35,36 +35,36 @@ public final class SegmentVerifier {
   private long nextPositionBytes;
   private long nextOffset;
   private @Nullable RecordBatch batch;
-  private @Nullable CorruptBatchException damage;
+  private @Nullable CorruptBatchException corruption;
 
-  /** The part of a segment that is surveyed. Immutable. */
-  public record SurveyBounds(SegmentSummary summary, long nextOffset) {
+  /** The extent of a segment at a point in time, which limits a scan. Immutable. */
+  public record Bounds(SegmentSummary summary, long nextOffset) {
     public long sizeBytes() {
       return summary.sizeBytes();
     }
   }
 
   /**
-   * Creates a survey that begins with the batch at a position.
+   * Creates a verifier that starts at the batch at the given position.
    *
-   * @param offset the base offset that this batch must have
+   * @param offset the expected base offset of that batch
    */
   SegmentVerifier(
       DiskFile file,
       Path path,
-      SurveyBounds bounds,
-      BatchVerifier judge,
+      Bounds bounds,
+      BatchVerifier batchVerifier,
       long positionBytes,
       long offset) {
     this.file = file;
     this.path = path;
     this.bounds = bounds;
-    this.judge = judge;
+    this.batchVerifier = batchVerifier;
     this.nextPositionBytes = positionBytes;
     this.nextOffset = offset;
   }
 
-  /** Goes to the next batch or damaged range; returns false at the end. */
+  /** Advances to the next batch or corrupt range. Returns false at the end of the segment. */
   public boolean next() throws IOException {
     positionBytes = nextPositionBytes;
     offset = nextOffset;
@@ -72,120 +72,125 @@ public final class SegmentVerifier {
       return false;
     }
     try {
-      batch = batchAt(positionBytes, offset);
+      batch = readVerifiedBatch(positionBytes, offset);
       nextPositionBytes = positionBytes + batch.sizeBytes();
       nextOffset = batch.nextOffset();
     } catch (CorruptBatchException e) {
       batch = null;
-      damage = e;
-      search();
+      corruption = e;
+      skipCorruptRange();
     }
     return true;
   }
 
-  public boolean isWhole() {
+  /** Returns whether the current step is an intact batch rather than a corrupt range. */
+  public boolean isIntact() {
     return batch != null;
   }
 
-  /** The whole batch of this step; its bytes are valid until the next step. */
+  /** Returns the current intact batch. Its bytes are valid until the next call to {@link #next}. */
   RecordBatch batch() {
-    return Objects.requireNonNull(batch, "a damaged range");
+    return Objects.requireNonNull(batch, "the current step is a corrupt range");
   }
 
   public long positionBytes() {
     return positionBytes;
   }
 
-  /** The position at which the next step begins. */
+  /** Returns the exclusive end position of the current batch or range. */
   public long nextPositionBytes() {
     return nextPositionBytes;
   }
 
-  /** The first offset of this step. */
+  /** Returns the first offset of the current batch or range. */
   public long offset() {
     return offset;
   }
 
-  /** The first offset of the next step. */
+  /** Returns the exclusive end offset of the current batch or range. */
   public long nextOffset() {
     return nextOffset;
   }
 
-  /** The damaged range, if this step is one. */
-  public DamagedRange damage() {
+  /** Returns the current corrupt range. Call only if {@link #isIntact} is false. */
+  public CorruptRange corruptRange() {
     SegmentSummary summary = bounds.summary();
-    return new DamagedRange(
+    return new CorruptRange(
         path,
         new BatchPosition(summary.baseOffset(), summary.compactions(), positionBytes),
         nextPositionBytes - positionBytes,
         offset,
         nextOffset,
-        Objects.requireNonNull(damage, "a whole batch").getMessage());
+        Objects.requireNonNull(corruption, "the current step is an intact batch").getMessage());
   }
 
-  private RecordBatch batchAt(long position, long baseOffset) throws IOException {
+  private RecordBatch readVerifiedBatch(long position, long baseOffset) throws IOException {
     int size = BatchFormat.sizeBytesAt(bytesAt(position, BatchFormat.HEADER_BYTES), 0);
     if (size == 0 || size > bounds.sizeBytes() - position) {
-      throw new CorruptBatchException("the file ends inside a batch");
+      throw new CorruptBatchException("the batch is truncated");
     }
-    RecordBatch found = judge.verify(bytesAt(position, size), baseOffset);
-    if (found.nextOffset() > bounds.nextOffset()) {
-      throw new CorruptBatchException("a batch beyond offset " + bounds.nextOffset());
+    RecordBatch candidate = batchVerifier.verify(bytesAt(position, size), baseOffset);
+    if (candidate.nextOffset() > bounds.nextOffset()) {
+      throw new CorruptBatchException(
+          "the batch extends past segment end offset " + bounds.nextOffset());
     }
-    return found;
+    return candidate;
   }
 
-  /** Finds the place where whole batches begin again, and sets the start of the next step. */
-  private void search() throws IOException {
-    long byHeader = positionBytes + sizeByHeader();
-    if (byHeader > positionBytes
-        && (byHeader == bounds.sizeBytes() || isBoundary(byHeader, false))) {
+  /** Finds the end of the current corrupt range, and sets the next position and offset to it. */
+  private void skipCorruptRange() throws IOException {
+    long declaredEnd = positionBytes + skipDeclaredSize();
+    if (declaredEnd > positionBytes
+        && (declaredEnd == bounds.sizeBytes() || tryResumeAt(declaredEnd, false))) {
       return;
     }
-    long searchedBytes = 0;
+    long candidateBytes = 0;
     ByteBuffer window = ByteBuffer.allocate(CHUNK_BYTES);
-    long from = positionBytes + 1;
-    while (bounds.sizeBytes() - from >= BatchFormat.HEADER_BYTES) {
-      window.clear().limit((int) Math.min(CHUNK_BYTES, bounds.sizeBytes() - from));
-      int count = file.read(window, from);
+    long windowStart = positionBytes + 1;
+    while (bounds.sizeBytes() - windowStart >= BatchFormat.HEADER_BYTES) {
+      window.clear().limit((int) Math.min(CHUNK_BYTES, bounds.sizeBytes() - windowStart));
+      int count = file.read(window, windowStart);
       if (count < BatchFormat.HEADER_BYTES) {
         break;
       }
-      int last = count - BatchFormat.HEADER_BYTES;
-      for (int at = 0; at <= last; at++) {
-        if (window.get(at + BatchFormat.MAGIC) == BatchFormat.CURRENT_MAGIC
-            && mayBegin(window.getLong(at + BatchFormat.BASE_OFFSET))
-            && searchedBytes < MAX_SEARCHED_BYTES) {
-          searchedBytes += possibleBytes(window, at);
-          if (isBoundary(from + at, true)) {
+      int lastStart = count - BatchFormat.HEADER_BYTES;
+      for (int start = 0; start <= lastStart; start++) {
+        if (window.get(start + BatchFormat.MAGIC) == BatchFormat.CURRENT_MAGIC
+            && isPlausibleBaseOffset(window.getLong(start + BatchFormat.BASE_OFFSET))
+            && candidateBytes < MAX_CANDIDATE_BYTES) {
+          candidateBytes += candidateSizeBytes(window, start);
+          if (tryResumeAt(windowStart + start, true)) {
             return;
           }
         }
       }
-      from += last + 1;
+      windowStart += lastStart + 1;
     }
     nextPositionBytes = bounds.sizeBytes();
     nextOffset = bounds.nextOffset();
   }
 
   /**
-   * Returns the size of a batch by its header; 0 if that size is impossible, so that nothing is
-   * read for it.
+   * Returns the size declared in a candidate header, or 0 if it is invalid, since no batch is read
+   * in that case.
    */
-  private static int possibleBytes(ByteBuffer window, int at) {
+  private static int candidateSizeBytes(ByteBuffer window, int start) {
     try {
-      return BatchFormat.sizeBytesAt(window, at);
+      return BatchFormat.sizeBytesAt(window, start);
     } catch (CorruptBatchException e) {
       return 0;
     }
   }
 
-  private boolean mayBegin(long baseOffset) {
+  private boolean isPlausibleBaseOffset(long baseOffset) {
     return baseOffset > offset && baseOffset < bounds.nextOffset();
   }
 
-  /** Returns the size that the damaged batch's header gives; 0 if that size is impossible. */
-  private int sizeByHeader() throws IOException {
+  /**
+   * Tentatively sets the next position from the size declared in the corrupt batch's header.
+   * Returns that size, or 0 if it is invalid.
+   */
+  private int skipDeclaredSize() throws IOException {
     try {
       int size = BatchFormat.sizeBytesAt(bytesAt(positionBytes, BatchFormat.HEADER_BYTES), 0);
       boolean fits = size <= bounds.sizeBytes() - positionBytes;
@@ -199,19 +204,21 @@ public final class SegmentVerifier {
   }
 
   /**
-   * Returns whether a whole batch begins at a position behind the damaged one. If so, the next step
-   * begins there.
+   * Returns whether an intact batch starts at a position after the corrupt one, and if so, makes it
+   * the next step.
    *
-   * @param leadsOn whether another batch, or the segment's end, must follow directly
+   * @param requireSuccessor whether the batch must be directly followed by another batch or by the
+   *     end of the segment
    */
-  private boolean isBoundary(long position, boolean leadsOn) throws IOException {
+  private boolean tryResumeAt(long position, boolean requireSuccessor) throws IOException {
     try {
       long baseOffset = bytesAt(position, BatchFormat.HEADER_BYTES).getLong(0);
-      if (!mayBegin(baseOffset)) {
+      if (!isPlausibleBaseOffset(baseOffset)) {
         return false;
       }
-      RecordBatch found = batchAt(position, baseOffset);
-      if (leadsOn && !leadsOn(position + found.sizeBytes(), found.nextOffset())) {
+      RecordBatch candidate = readVerifiedBatch(position, baseOffset);
+      if (requireSuccessor
+          && !hasSuccessor(position + candidate.sizeBytes(), candidate.nextOffset())) {
         return false;
       }
       nextPositionBytes = position;
@@ -222,39 +229,40 @@ public final class SegmentVerifier {
     }
   }
 
-  private boolean leadsOn(long position, long expectedOffset) throws IOException {
+  private boolean hasSuccessor(long position, long expectedOffset) throws IOException {
     return position == bounds.sizeBytes()
         ? expectedOffset == bounds.nextOffset()
         : bytesAt(position, BatchFormat.HEADER_BYTES).getLong(0) == expectedOffset;
   }
 
-  /** Returns a view on {@code count} bytes; valid until the next call. */
+  /** Returns a view of {@code count} bytes of the file, valid until the next call. */
   private ByteBuffer bytesAt(long position, int count) throws IOException {
-    long inChunk = position - chunkPositionBytes;
-    if (inChunk >= 0 && inChunk + count <= chunk.limit()) {
-      return chunk.slice((int) inChunk, count);
+    long positionInChunk = position - chunkPositionBytes;
+    if (positionInChunk >= 0 && positionInChunk + count <= chunk.limit()) {
+      return chunk.slice((int) positionInChunk, count);
     }
     if (count > CHUNK_BYTES) {
-      return read(ByteBuffer.allocate(count), position).slice();
+      return readFully(ByteBuffer.allocate(count), position).slice();
     }
     int available = (int) Math.min(CHUNK_BYTES, bounds.sizeBytes() - position);
     if (count > available) {
-      throw new CorruptBatchException("the file ends inside a batch");
+      throw new CorruptBatchException("the batch is truncated");
     }
     chunk.clear().limit(available);
     chunkPositionBytes = position;
     try {
-      return read(chunk, position).slice(0, count);
+      return readFully(chunk, position).slice(0, count);
     } catch (IOException e) {
       chunk.limit(0);
       throw e;
     }
   }
 
-  private ByteBuffer read(ByteBuffer target, long position) throws IOException {
+  private ByteBuffer readFully(ByteBuffer target, long position) throws IOException {
     int count = file.read(target, position);
     if (count < target.limit()) {
-      throw new CorruptBatchException("the file has only %d more bytes".formatted(count));
+      throw new CorruptBatchException(
+          "unexpected end of file after reading %d bytes".formatted(count));
     }
     return target.flip();
   }

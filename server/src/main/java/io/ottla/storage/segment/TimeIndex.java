@@ -5,20 +5,20 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * An index from times to offsets of a segment, in memory.
+ * A sparse in-memory index from timestamps to offsets in a segment.
  *
  * <pre>{@code
- * 00000000000000001000.timeindex      entries of 12 bytes, as Kafka writes them
- * long maxTimestamp | int lastOffset - baseOffset        of the batch that first had that time
+ * 00000000000000001000.timeindex      12-byte entries in the Kafka format
+ * long maxTimestamp | int lastOffset - baseOffset    of the first batch with that timestamp
  * }</pre>
  *
- * <p>Both numbers grow from entry to entry. Up to and including that batch, no record is later than
- * the entry's time. There is no checksum: a reader that follows an entry compares it with the batch
- * that it finds.
+ * <p>Both fields are strictly increasing. No record up to and including an entry's batch has a
+ * greater timestamp than the entry. The file has no checksum; instead, readers validate an entry
+ * against the batch that it points to.
  *
  * <h2>Threads</h2>
  *
- * One writer appends. Any thread reads the first {@link #count} entries.
+ * A single writer appends. Any thread may read the first {@link #count} entries.
  */
 final class TimeIndex {
   static final int ENTRY_BYTES = 12;
@@ -41,22 +41,25 @@ final class TimeIndex {
     return count;
   }
 
-  /** Adds an entry if its time is later than that of the last entry. */
-  void append(long timestampMs, int relativeOffset) {
-    int at = count;
-    if (timestampMs <= (at == 0 ? -1 : timestamps[at - 1])) {
+  /** Appends an entry if its timestamp is greater than that of the last entry. */
+  void maybeAppend(long timestampMs, int relativeOffset) {
+    int entry = count;
+    if (timestampMs <= (entry == 0 ? -1 : timestamps[entry - 1])) {
       return;
     }
-    if (at == timestamps.length) {
-      int length = Math.max(8, at * 2);
-      timestamps = Arrays.copyOf(timestamps, length);
-      relativeOffsets = Arrays.copyOf(relativeOffsets, length);
+    if (entry == timestamps.length) {
+      int newCapacity = Math.max(8, entry * 2);
+      timestamps = Arrays.copyOf(timestamps, newCapacity);
+      relativeOffsets = Arrays.copyOf(relativeOffsets, newCapacity);
     }
-    set(at, timestampMs, relativeOffset);
-    count = at + 1;
+    set(entry, timestampMs, relativeOffset);
+    count = entry + 1;
   }
 
-  /** Returns the last entry whose time is before {@code timestampMs}; -1 if there is none. */
+  /**
+   * Returns the index of the last entry whose timestamp is less than {@code timestampMs}, or -1 if
+   * there is none.
+   */
   int lastBefore(long timestampMs) {
     int low = 0;
     int high = count - 1;
@@ -72,21 +75,21 @@ final class TimeIndex {
     return high;
   }
 
-  /** The time of the last entry; -1 if there is none. */
-  long latestTimestampMs() {
+  /** Returns the timestamp of the last entry, or -1 if the index is empty. */
+  long lastTimestampMs() {
     return count == 0 ? -1 : timestamps[count - 1];
   }
 
-  /** Returns an index of the first entries: those up to an offset, inclusive. */
-  TimeIndex cutTo(int lastRelativeOffset) {
-    int kept = 0;
-    while (kept < count && relativeOffsets[kept] <= lastRelativeOffset) {
-      kept++;
+  /** Returns a copy with only the entries up to and including a relative offset. */
+  TimeIndex truncatedTo(int lastRelativeOffset) {
+    int retainedCount = 0;
+    while (retainedCount < count && relativeOffsets[retainedCount] <= lastRelativeOffset) {
+      retainedCount++;
     }
-    TimeIndex shorter = new TimeIndex(kept);
-    shorter.timestamps = Arrays.copyOf(timestamps, kept);
-    shorter.relativeOffsets = Arrays.copyOf(relativeOffsets, kept);
-    return shorter;
+    TimeIndex truncated = new TimeIndex(retainedCount);
+    truncated.timestamps = Arrays.copyOf(timestamps, retainedCount);
+    truncated.relativeOffsets = Arrays.copyOf(relativeOffsets, retainedCount);
+    return truncated;
   }
 
   long timestampMs(int entry) {
@@ -97,7 +100,7 @@ final class TimeIndex {
     return relativeOffsets[entry];
   }
 
-  /** Returns the file's bytes for the first {@code entryCount} entries. */
+  /** Encodes the first {@code entryCount} entries in the file format. */
   ByteBuffer encode(int entryCount) {
     ByteBuffer bytes = ByteBuffer.allocate(entryCount * ENTRY_BYTES);
     for (int i = 0; i < entryCount; i++) {
@@ -107,8 +110,8 @@ final class TimeIndex {
   }
 
   /**
-   * Decodes a file's bytes. The result is empty if they cannot be the index of a segment with this
-   * number of offsets and this latest time.
+   * Decodes an index file. Returns empty if it is malformed, or exceeds the given offset count or
+   * maximum timestamp.
    */
   static Optional<TimeIndex> decode(byte[] bytes, long offsetCount, long maxTimestampMs) {
     if (bytes.length % ENTRY_BYTES != 0) {

@@ -1,7 +1,6 @@
 /**
- * The segments of a partition's log: the file of batches, its indexes, its leader epochs and its
- * known damage. Each segment has one writer and any number of readers. The log above this package
- * uses it.
+ * Log segments: batch files, offset and time indexes, leader epochs and corruption detection. Used
+ * by {@code storage.log}. Each segment has a single writer and any number of readers.
  */
 @NullMarked
 package io.ottla.storage.segment;

@@ -19,7 +19,7 @@ import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
-import io.ottla.storage.segment.OpenFiles;
+import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.SegmentSummary;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -66,7 +66,7 @@ class CompactionPassTest {
             1,
             disk,
             PartitionDirectories.open(disk, BROKER),
-            new OpenFiles(5),
+            new OpenFileCache(5),
             PartitionListener.NONE);
     store.restore(Optional.empty());
     index = 0;
@@ -341,7 +341,7 @@ class CompactionPassTest {
     while (offset < nextOffset) {
       PartitionRead.Batches read =
           (PartitionRead.Batches) store.reader().read(TOPIC, 0, offset, 1000);
-      for (RecordBatch batch : RecordBatches.in(read.bytes())) {
+      for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
         for (StoredRecord record : batch.records()) {
           if (record.offset() < nextOffset) {
             records.put(record.offset(), text(record.key()) + "=" + text(record.value()));

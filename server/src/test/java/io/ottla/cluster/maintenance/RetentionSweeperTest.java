@@ -14,7 +14,7 @@ import io.ottla.state.partition.PartitionListener;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
-import io.ottla.storage.segment.OpenFiles;
+import io.ottla.storage.segment.OpenFileCache;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
@@ -42,7 +42,7 @@ class RetentionSweeperTest {
             1,
             disk,
             PartitionDirectories.open(disk, Path.of("/data/broker-1")),
-            new OpenFiles(5),
+            new OpenFileCache(5),
             PartitionListener.NONE);
     store.restore(Optional.empty());
     apply(new DataCommand.CreatePartition(ID.topicId(), "t", ID.partition(), config(false, true)));

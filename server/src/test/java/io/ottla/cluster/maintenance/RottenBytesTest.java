@@ -448,7 +448,7 @@ class RottenBytesTest {
 
   private static String textAt(PartitionReader reader, Topic topic, int offset) throws IOException {
     var read = (PartitionRead.Batches) reader.read(topic.id(), 0, offset, 1);
-    for (RecordBatch batch : RecordBatches.in(read.bytes())) {
+    for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
       for (StoredRecord record : batch.records()) {
         if (record.offset() == offset) {
           return StandardCharsets.UTF_8.decode(record.value().duplicate()).toString();
@@ -467,7 +467,7 @@ class RottenBytesTest {
         if (!read.bytes().hasRemaining()) {
           return texts;
         }
-        for (RecordBatch batch : RecordBatches.in(read.bytes())) {
+        for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
           for (StoredRecord record : batch.records()) {
             assertThat(record.offset()).isEqualTo(from + texts.size());
             texts.add(StandardCharsets.UTF_8.decode(record.value().duplicate()).toString());

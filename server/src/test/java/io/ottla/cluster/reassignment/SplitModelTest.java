@@ -32,7 +32,7 @@ import io.ottla.state.partition.SplitCheckpoints;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatchBuilder;
-import io.ottla.storage.segment.OpenFiles;
+import io.ottla.storage.segment.OpenFileCache;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -209,7 +209,7 @@ class SplitModelTest {
 
         parent.store =
             new DataGroupStateMachine(
-                group, disk, directories, new OpenFiles(10), PartitionListener.NONE);
+                group, disk, directories, new OpenFileCache(10), PartitionListener.NONE);
         parent.store.restore(from.state());
         parent.next = from.next();
       }
@@ -286,7 +286,7 @@ class SplitModelTest {
                 group.number(),
                 disk,
                 PartitionDirectories.open(disk, child),
-                new OpenFiles(10),
+                new OpenFileCache(10),
                 PartitionListener.NONE)) {
           store.restore(Optional.of(first.stateBytes()));
           int partition = group.number() - 3;

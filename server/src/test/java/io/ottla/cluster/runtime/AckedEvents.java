@@ -111,7 +111,7 @@ final class AckedEvents {
         if (!read.bytes().hasRemaining()) {
           return texts;
         }
-        for (RecordBatch batch : RecordBatches.in(read.bytes())) {
+        for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
           for (StoredRecord record : batch.records()) {
             texts.add(StandardCharsets.UTF_8.decode(record.value().duplicate()).toString());
           }

@@ -11,7 +11,7 @@ import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
 import io.ottla.state.metadata.MetadataStateMachine;
 import io.ottla.state.partition.DataGroupStateMachine;
 import io.ottla.state.partition.PartitionDirectories;
-import io.ottla.storage.segment.OpenFiles;
+import io.ottla.storage.segment.OpenFileCache;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -64,7 +64,7 @@ class BrokerStartTest {
 
     @Override
     public DataGroupStateMachine newStore(
-        int group, PartitionDirectories directories, OpenFiles files) {
+        int group, PartitionDirectories directories, OpenFileCache files) {
       throw new AssertionError("nothing is started");
     }
 

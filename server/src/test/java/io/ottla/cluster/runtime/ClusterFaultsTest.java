@@ -233,7 +233,7 @@ class ClusterFaultsTest {
         if (!read.bytes().hasRemaining()) {
           return texts;
         }
-        for (RecordBatch batch : RecordBatches.in(read.bytes())) {
+        for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
           for (StoredRecord record : batch.records()) {
             assertThat(record.offset()).isEqualTo(texts.size());
             texts.add(StandardCharsets.UTF_8.decode(record.value().duplicate()).toString());

@@ -49,7 +49,7 @@ class CompactionWithoutCodecTest {
       deployment.createCluster("c1", GROUPS);
       for (Compression codec : List.of(Compression.ZSTD, Compression.GZIP)) {
         createTopic(deployment, codec);
-        publish(deployment, codec.text());
+        publish(deployment, codec.configName());
       }
     }
 
@@ -169,7 +169,7 @@ class CompactionWithoutCodecTest {
             .create(
                 new Topics.TopicRequest(
                     Optional.empty(),
-                    codec.text(),
+                    codec.configName(),
                     OptionalInt.of(GROUPS),
                     OptionalDouble.empty(),
                     OptionalLong.empty(),
@@ -188,7 +188,7 @@ class CompactionWithoutCodecTest {
               null,
               ByteBuffer.wrap(("key-" + i % 12).getBytes(UTF_8)),
               ByteBuffer.wrap(
-                  "x".repeat(2 * RecordBatchBuilder.COMPRESS_FROM_BYTES).getBytes(UTF_8)),
+                  "x".repeat(2 * RecordBatchBuilder.COMPRESSION_THRESHOLD_BYTES).getBytes(UTF_8)),
               List.of(),
               Event.NO_TIMESTAMP);
       value(

@@ -439,7 +439,7 @@ class CompactorTest {
         if (!read.bytes().hasRemaining()) {
           break;
         }
-        for (RecordBatch batch : RecordBatches.in(read.bytes())) {
+        for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
           for (StoredRecord record : batch.records()) {
             if (record.value() == null) {
               made.remove(text(record.key()));

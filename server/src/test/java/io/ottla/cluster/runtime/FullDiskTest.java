@@ -352,7 +352,7 @@ class FullDiskTest {
         if (!found.bytes().hasRemaining()) {
           break;
         }
-        for (RecordBatch batch : RecordBatches.in(found.bytes())) {
+        for (RecordBatch batch : RecordBatches.iterate(found.bytes())) {
           for (StoredRecord record : batch.records()) {
             assertThat(record.offset()).isEqualTo(next);
             next++;

@@ -19,7 +19,7 @@ import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
-import io.ottla.storage.segment.OpenFiles;
+import io.ottla.storage.segment.OpenFileCache;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -131,7 +131,7 @@ final class PowerJudge {
             replica.spec().number(),
             disk,
             PartitionDirectories.open(disk, broker(replica.broker())),
-            new OpenFiles(50),
+            new OpenFileCache(50),
             PartitionListener.NONE);
     try {
       store.restore(replica.checkpoint());
@@ -203,7 +203,7 @@ final class PowerJudge {
       if (!found.bytes().hasRemaining()) {
         return all;
       }
-      for (RecordBatch batch : RecordBatches.in(found.bytes())) {
+      for (RecordBatch batch : RecordBatches.iterate(found.bytes())) {
         for (StoredRecord each : batch.records()) {
           all.put(each.offset(), each);
         }

@@ -400,7 +400,7 @@ class RecoveredMetadataTest {
     var use = new AppendBatches(it.deployment.deployment(), new ProduceCounts());
     Topic topic = topic(it, "t");
     ByteBuffer bytes = KafkaBatches.batch(producer, 0, 0, value);
-    var sound = (BatchValidationResult.Sound) use.check(topic, bytes, true);
+    var sound = (BatchValidationResult.Valid) use.check(topic, bytes, true);
     var batches = List.of(new AppendBatches.Batch(topic, 0, bytes, sound));
     return use.begin(cluster(it), batches, System.nanoTime() + LONG.toNanos()).await().getFirst();
   }

@@ -15,11 +15,11 @@ class ReadBuffersTest {
   void keptBytesStayAndOthersAreReplaced() throws Exception {
     try (ReadBuffers.BufferLease lease = buffers.lease()) {
       assertThat(lease.grow(100, 0)).isTrue();
-      ByteBuffer kept = lease.take(100).put(0, (byte) 1);
+      ByteBuffer kept = lease.allocate(100).put(0, (byte) 1);
       lease.keep();
-      ByteBuffer dropped = lease.take(50).put(0, (byte) 2);
+      ByteBuffer dropped = lease.allocate(50).put(0, (byte) 2);
 
-      lease.take(50).put(0, (byte) 3);
+      lease.allocate(50).put(0, (byte) 3);
 
       assertThat(kept.get(0)).isEqualTo((byte) 1);
       assertThat(dropped.get(0)).isEqualTo((byte) 3);
@@ -30,10 +30,10 @@ class ReadBuffersTest {
 
   @Test
   void aLeaseSaysHowMuchIsMissing() {
-    assertThatThrownBy(() -> buffers.lease().take(77))
+    assertThatThrownBy(() -> buffers.lease().allocate(77))
         .isInstanceOfSatisfying(
             ReadTarget.TargetFullException.class,
-            full -> assertThat(full.wantedBytes()).isEqualTo(77));
+            full -> assertThat(full.requiredBytes()).isEqualTo(77));
   }
 
   @Test
@@ -42,7 +42,7 @@ class ReadBuffersTest {
     ReadBuffers.BufferLease small = buffers.lease();
 
     assertThat(large.grow(4 << 20, 0)).isTrue();
-    assertThat(large.take(4 << 20).capacity()).isEqualTo(4 << 20);
+    assertThat(large.allocate(4 << 20).capacity()).isEqualTo(4 << 20);
     assertThat(buffers.freeBuffers()).isEqualTo(MOST - 4);
     for (int i = 0; i < 4; i++) {
       assertThat(small.grow(1, 0)).isTrue();

@@ -93,7 +93,7 @@ class AppendBatchesTest {
     AppendBatches use = new AppendBatches(deployment.deployment(), counts);
     Topic topic = TestDeployment.value(use.topic(cluster, "t"));
     ByteBuffer bytes = KafkaBatches.batch(77, epoch, sequence, values);
-    BatchValidationResult.Sound sound = (BatchValidationResult.Sound) use.check(topic, bytes, true);
+    BatchValidationResult.Valid sound = (BatchValidationResult.Valid) use.check(topic, bytes, true);
     long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
     return use.begin(cluster, List.of(new Batch(topic, 0, bytes, sound)), deadlineNanos)
         .await()

@@ -3,9 +3,9 @@ package io.ottla.service.search;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.storage.log.Compaction;
-import io.ottla.storage.log.KeptOffsets;
 import io.ottla.storage.log.LogConfig;
 import io.ottla.storage.log.PartitionLog;
+import io.ottla.storage.log.RetainedOffsets;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.RecordBatchBuilder;
@@ -197,10 +197,10 @@ class RandomSearchTest {
     if (segments.size() > 2 && random.nextInt(4) == 0) {
       long from = segments.get(0).baseOffset();
       long to = segments.get(2).baseOffset();
-      KeptOffsets.Builder kept = new KeptOffsets.Builder(from);
+      RetainedOffsets.Builder kept = new RetainedOffsets.Builder(from);
       for (long offset = from; offset < to; offset++) {
         if (random.nextInt(10) > 0 || !events.containsKey(offset)) {
-          kept.keep(offset);
+          kept.retain(offset);
         } else if (kept.remove(offset)) {
           events.remove(offset);
         }

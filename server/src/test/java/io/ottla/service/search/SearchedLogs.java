@@ -7,7 +7,7 @@ import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.log.LogConfig;
 import io.ottla.storage.log.PartitionLog;
 import io.ottla.storage.segment.LeaderEpochCache;
-import io.ottla.storage.segment.OpenFiles;
+import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.ReadTarget;
 import io.ottla.storage.segment.SegmentSummary;
@@ -30,7 +30,7 @@ final class SearchedLogs implements PartitionReader, AutoCloseable {
     for (int i = 0; i < partitions; i++) {
       logs.add(
           PartitionLog.create(
-              new SystemDisk(), directory.resolve("t-" + i), config, new OpenFiles(100)));
+              new SystemDisk(), directory.resolve("t-" + i), config, new OpenFileCache(100)));
     }
   }
 
@@ -62,7 +62,7 @@ final class SearchedLogs implements PartitionReader, AutoCloseable {
   @Override
   public OffsetLookup offsetForTimestamp(UUID topicId, int partition, long timestampMs)
       throws IOException {
-    OptionalLong found = logs.get(partition).times().offsetForTimestamp(timestampMs);
+    OptionalLong found = logs.get(partition).timestamps().offsetForTimestamp(timestampMs);
     return found.isPresent()
         ? new OffsetLookup.Found(found.getAsLong(), timestampMs, 0)
         : new OffsetLookup.NoneYet(logs.get(partition).endOffset());
@@ -79,7 +79,8 @@ final class SearchedLogs implements PartitionReader, AutoCloseable {
   }
 
   @Override
-  public Optional<LeaderEpochCache.End> endOfEpoch(UUID topicId, int partition, int leaderEpoch) {
+  public Optional<LeaderEpochCache.EpochEndOffset> endOfEpoch(
+      UUID topicId, int partition, int leaderEpoch) {
     throw new UnsupportedOperationException();
   }
 
@@ -105,7 +106,7 @@ final class SearchedLogs implements PartitionReader, AutoCloseable {
 
   @Override
   public Optional<Range> damageAt(UUID topicId, int partition, long offset) {
-    return logs.get(partition).repair().knownDamage().stream()
+    return logs.get(partition).repair().knownCorruptRanges().stream()
         .filter(damage -> damage.startOffset() <= offset && offset < damage.nextOffset())
         .map(damage -> new Range(damage.startOffset(), damage.nextOffset()))
         .max(Comparator.comparingLong(Range::startOffset));

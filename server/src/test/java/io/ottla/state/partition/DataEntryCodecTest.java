@@ -20,7 +20,7 @@ import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.storage.log.Compaction;
-import io.ottla.storage.log.KeptOffsets;
+import io.ottla.storage.log.RetainedOffsets;
 import io.ottla.storage.record.Compression;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -179,12 +179,12 @@ class DataEntryCodecTest {
     return new Compaction(random.nextLong(), random.nextLong(), compression, kept(0, going));
   }
 
-  private static KeptOffsets kept(long firstOffset, long... going) {
-    KeptOffsets.Builder builder = new KeptOffsets.Builder(firstOffset);
+  private static RetainedOffsets kept(long firstOffset, long... going) {
+    RetainedOffsets.Builder builder = new RetainedOffsets.Builder(firstOffset);
     long previous = -2;
     for (long offset : going) {
       if (previous >= 0 && offset > previous + 1) {
-        builder.keep(previous + 1);
+        builder.retain(previous + 1);
       }
       builder.remove(offset);
       previous = offset;

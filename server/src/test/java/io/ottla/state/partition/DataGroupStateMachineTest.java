@@ -21,10 +21,10 @@ import io.ottla.state.partition.DataCommand.CreatePartition;
 import io.ottla.state.partition.DataCommand.DropPartition;
 import io.ottla.state.partition.DataCommand.TrimFront;
 import io.ottla.storage.log.Compaction;
-import io.ottla.storage.log.KeptOffsets;
+import io.ottla.storage.log.RetainedOffsets;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
-import io.ottla.storage.segment.OpenFiles;
+import io.ottla.storage.segment.OpenFileCache;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -71,7 +71,7 @@ class DataGroupStateMachineTest {
         };
     DataGroupStateMachine opened =
         new DataGroupStateMachine(
-            1, disk, PartitionDirectories.open(disk, broker), new OpenFiles(10), listener);
+            1, disk, PartitionDirectories.open(disk, broker), new OpenFileCache(10), listener);
     opened.restore(checkpoint);
     return opened;
   }
@@ -239,7 +239,7 @@ class DataGroupStateMachineTest {
     }
     PartitionReplica replica = store.partition(LIKED, 0).orElseThrow();
     long to = replica.segments().getLast().baseOffset();
-    KeptOffsets.Builder kept = new KeptOffsets.Builder(0);
+    RetainedOffsets.Builder kept = new RetainedOffsets.Builder(0);
     kept.remove(0);
     Compaction compaction = new Compaction(0, to, Compression.NONE, kept.build());
 
@@ -265,7 +265,7 @@ class DataGroupStateMachineTest {
     byte[] bytes = Files.readAllBytes(file);
     bytes[65] ^= 4;
     Files.write(file, bytes);
-    KeptOffsets everything = new KeptOffsets.Builder(0).build();
+    RetainedOffsets everything = new RetainedOffsets.Builder(0).build();
 
     assertThatThrownBy(
             () -> apply(new Compact(LIKED, 0, new Compaction(0, to, Compression.NONE, everything))))
@@ -322,7 +322,8 @@ class DataGroupStateMachineTest {
     apply(new CreatePartition(LIKED, "liked", 0, CONFIG), append(LIKED, 0, "mine"));
     PartitionDirectories directories = PartitionDirectories.open(disk, broker);
     DataGroupStateMachine other =
-        new DataGroupStateMachine(2, disk, directories, new OpenFiles(10), PartitionListener.NONE);
+        new DataGroupStateMachine(
+            2, disk, directories, new OpenFileCache(10), PartitionListener.NONE);
 
     other.restore(Optional.empty());
 

@@ -9,7 +9,7 @@ import io.ottla.state.producer.ProducerMemory;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
-import io.ottla.storage.segment.OpenFiles;
+import io.ottla.storage.segment.OpenFileCache;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -245,7 +245,7 @@ class ExactlyOnceTest {
               1,
               disk,
               PartitionDirectories.open(disk, Path.of("/b")),
-              new OpenFiles(10),
+              new OpenFileCache(10),
               PartitionListener.NONE,
               memory,
               OtherReplicas.NONE);
@@ -258,7 +258,7 @@ class ExactlyOnceTest {
       long offset = 0;
       while (store.reader().read(TOPIC, 0, offset, 1 << 16) instanceof PartitionRead.Batches batches
           && batches.bytes().hasRemaining()) {
-        for (RecordBatch batch : RecordBatches.in(batches.bytes())) {
+        for (RecordBatch batch : RecordBatches.iterate(batches.bytes())) {
           for (StoredRecord record : batch.records()) {
             String[] value =
                 StandardCharsets.UTF_8.decode(record.value().duplicate()).toString().split(":", -1);

@@ -11,7 +11,7 @@ import io.ottla.state.partition.DataCommand.Append;
 import io.ottla.state.partition.DataCommand.CreatePartition;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
-import io.ottla.storage.segment.OpenFiles;
+import io.ottla.storage.segment.OpenFileCache;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -130,7 +130,9 @@ class PartitionMetadataTest {
     DataGroupStateMachine store = open(1, directories, Optional.of(checkpoint));
     assertThat(store.reader().extent(LIKED, 0).orElseThrow().endOffset()).as(what).isEqualTo(1);
     assertThat(store.reader().extent(LIKED, 0).orElseThrow().sizeBytes()).as(what).isPositive();
-    assertThat(store.partitions().iterator().next().repair().knownDamage()).as(what).isEmpty();
+    assertThat(store.partitions().iterator().next().repair().knownCorruptRanges())
+        .as(what)
+        .isEmpty();
     assertThat(disk.readAll(directory.resolve(PartitionMetadata.FILE_NAME)))
         .as(what)
         .isEqualTo(whole);
@@ -149,7 +151,7 @@ class PartitionMetadataTest {
       int group, PartitionDirectories directories, Optional<byte[]> from) throws IOException {
     DataGroupStateMachine store =
         new DataGroupStateMachine(
-            group, disk, directories, new OpenFiles(10), PartitionListener.NONE);
+            group, disk, directories, new OpenFileCache(10), PartitionListener.NONE);
     store.restore(from);
     return store;
   }

@@ -10,10 +10,10 @@ import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.producer.SequenceProgress;
 import io.ottla.storage.log.Compaction;
-import io.ottla.storage.log.KeptOffsets;
+import io.ottla.storage.log.RetainedOffsets;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
-import io.ottla.storage.segment.OpenFiles;
+import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.SegmentSummary;
 import io.ottla.testkit.Effort;
 import java.io.IOException;
@@ -109,7 +109,7 @@ class PartitionStoreCrashTest {
 
     private void start() throws IOException {
       PartitionDirectories directories = PartitionDirectories.open(disk, BROKER);
-      OpenFiles files = new OpenFiles(1 + random.nextInt(20));
+      OpenFileCache files = new OpenFileCache(1 + random.nextInt(20));
       for (Group group : groups) {
         group.restore(directories, files);
       }
@@ -131,11 +131,15 @@ class PartitionStoreCrashTest {
         this.number = number;
         this.witness =
             new DataGroupStateMachine(
-                number, witnessDisk, witnessDirectories, new OpenFiles(50), PartitionListener.NONE);
+                number,
+                witnessDisk,
+                witnessDirectories,
+                new OpenFileCache(50),
+                PartitionListener.NONE);
         witness.restore(Optional.empty());
       }
 
-      void restore(PartitionDirectories directories, OpenFiles files) throws IOException {
+      void restore(PartitionDirectories directories, OpenFileCache files) throws IOException {
         capture = null;
         store = new DataGroupStateMachine(number, disk, directories, files, PartitionListener.NONE);
         store.restore(checkpoint);
@@ -297,10 +301,10 @@ class PartitionStoreCrashTest {
         from = segments.get(first).baseOffset();
         to = segments.get(first + 1 + random.nextInt(segments.size() - 1 - first)).baseOffset();
       }
-      KeptOffsets.Builder kept = new KeptOffsets.Builder(from);
+      RetainedOffsets.Builder kept = new RetainedOffsets.Builder(from);
       for (long offset = from; offset < to; offset++) {
         if (StoreModel.keeps(offset)) {
-          kept.keep(offset);
+          kept.retain(offset);
         } else {
           kept.remove(offset);
         }

@@ -4,7 +4,7 @@ import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.state.producer.ProducerMemory;
-import io.ottla.storage.segment.OpenFiles;
+import io.ottla.storage.segment.OpenFileCache;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -50,7 +50,7 @@ final class ReplayedStore {
             group,
             disk,
             PartitionDirectories.open(disk, directory),
-            new OpenFiles(10),
+            new OpenFileCache(10),
             PartitionListener.NONE,
             memory,
             OtherReplicas.NONE);

@@ -14,7 +14,7 @@ import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
-import io.ottla.storage.segment.OpenFiles;
+import io.ottla.storage.segment.OpenFileCache;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -131,7 +131,7 @@ class StoreCheckpointTest {
             1,
             disk,
             PartitionDirectories.open(disk, Path.of("/" + broker)),
-            new OpenFiles(10),
+            new OpenFileCache(10),
             PartitionListener.NONE,
             of,
             OtherReplicas.NONE);

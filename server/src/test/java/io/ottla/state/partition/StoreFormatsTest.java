@@ -49,11 +49,11 @@ import io.ottla.state.transaction.TransactionStep.Finish;
 import io.ottla.state.transaction.TransactionStep.ForceAbort;
 import io.ottla.state.transaction.TransactionStep.JoinGroups;
 import io.ottla.storage.log.Compaction;
-import io.ottla.storage.log.KeptOffsets;
+import io.ottla.storage.log.RetainedOffsets;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.RecordBatchBuilder;
-import io.ottla.storage.segment.OpenFiles;
+import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -86,9 +86,9 @@ class StoreFormatsTest {
   private final SimulatedDisk disk = new SimulatedDisk();
 
   private static List<DataCommand> commands() {
-    KeptOffsets.Builder kept = new KeptOffsets.Builder(40);
+    RetainedOffsets.Builder kept = new RetainedOffsets.Builder(40);
     kept.remove(40);
-    kept.keep(41);
+    kept.retain(41);
     return List.of(
         new CreatePartition(ORDERS, "orders", 0, RETAINED),
         new Append(ORDERS, 0, batch("plain", text("1")), Optional.empty()),
@@ -270,7 +270,7 @@ class StoreFormatsTest {
             1,
             disk,
             PartitionDirectories.open(disk, BROKER),
-            new OpenFiles(10),
+            new OpenFileCache(10),
             PartitionListener.NONE,
             ProducerMemory.unlimited(),
             OtherReplicas.NONE);

@@ -274,7 +274,7 @@ final class StoreModel {
       if (!batches.bytes().hasRemaining()) {
         return values;
       }
-      for (RecordBatch batch : RecordBatches.in(batches.bytes())) {
+      for (RecordBatch batch : RecordBatches.iterate(batches.bytes())) {
         for (StoredRecord record : batch.records()) {
           if (record.offset() >= offset) {
             values.add(text(record));

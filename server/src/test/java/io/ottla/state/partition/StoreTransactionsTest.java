@@ -26,7 +26,7 @@ import io.ottla.state.transaction.TransactionTable;
 import io.ottla.state.transaction.TransactionalId;
 import io.ottla.state.transaction.TransactionalId.TransactionPhase;
 import io.ottla.storage.log.Compaction;
-import io.ottla.storage.log.KeptOffsets;
+import io.ottla.storage.log.RetainedOffsets;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
@@ -203,9 +203,9 @@ class StoreTransactionsTest {
       case 1 -> group.cut.cutPower(random);
       case 2 -> assertThat(committed).containsAll(read(number));
       default -> { // This compaction wants to keep all records, and heeds no stable end.
-        long end = group.steady.store.find(TOPIC, number).log().activeOffset();
-        KeptOffsets.Builder kept = new KeptOffsets.Builder(0);
-        LongStream.range(0, end).forEach(kept::keep);
+        long end = group.steady.store.find(TOPIC, number).log().activeSegmentBaseOffset();
+        RetainedOffsets.Builder kept = new RetainedOffsets.Builder(0);
+        LongStream.range(0, end).forEach(kept::retain);
         group.apply(
             new DataCommand.Compact(
                 TOPIC, number, new Compaction(0, end, Compression.NONE, kept.build())));
@@ -331,7 +331,7 @@ class StoreTransactionsTest {
     while (groups.get(number).cut.store.reader().read(TOPIC, number, offset, 2000)
             instanceof PartitionRead.Batches read
         && read.bytes().hasRemaining()) {
-      for (RecordBatch batch : RecordBatches.in(read.bytes())) {
+      for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
         batch.verifyChecksum();
         batch.records().forEach(record -> found.add(UTF_8.decode(record.value()).toString()));
         offset = batch.nextOffset();

@@ -13,7 +13,7 @@ import io.ottla.state.partition.DataCommand.CreatePartition;
 import io.ottla.state.partition.DataCommand.DropPartition;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
-import io.ottla.storage.segment.OpenFiles;
+import io.ottla.storage.segment.OpenFileCache;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -146,7 +146,7 @@ class UnknownDirectoriesTest {
   private void assertHolds(DataGroupStateMachine store, UUID topicId, byte[] segment)
       throws IOException {
     PartitionReplica replica = store.partition(topicId, 0).orElseThrow();
-    assertThat(replica.repair().knownDamage()).isEmpty();
+    assertThat(replica.repair().knownCorruptRanges()).isEmpty();
     assertThat(disk.readAll(TOPICS.resolve(replica.directoryName()).resolve(SEGMENT)))
         .isEqualTo(segment);
   }
@@ -186,7 +186,7 @@ class UnknownDirectoriesTest {
       int group, PartitionDirectories directories, Optional<byte[]> from) throws IOException {
     DataGroupStateMachine store =
         new DataGroupStateMachine(
-            group, disk, directories, new OpenFiles(10), PartitionListener.NONE);
+            group, disk, directories, new OpenFileCache(10), PartitionListener.NONE);
     store.restore(from);
     return store;
   }

@@ -11,10 +11,10 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The bytes of a backup. */
+/** Compares the backup format with a golden file. */
 class BackupFormatsTest {
   @Test
-  void aBackupKeepsItsBytes() throws IOException {
+  void backupMatchesGoldenFile() throws IOException {
     var ranges = List.of(new BackedUpRange(0, 1), new BackedUpRange(5, 5));
     BackedUpTopic topic =
         new BackedUpTopic("liked", 24, -1, 4096, "lz4", "delete", 1000, "create_time", ranges);
@@ -26,9 +26,9 @@ class BackupFormatsTest {
     BackupWriter writer =
         BackupWriter.begin(
             out, new BackupHeader("2026-01-31T12:00:00Z", cluster, true, List.of(topic)));
-    writer.batches(0, 0, batch.build());
-    writer.ids(0, 1, new byte[] {7});
-    writer.group(
+    writer.writeBatches(0, 0, batch.build());
+    writer.writeIds(0, 1, new byte[] {7});
+    writer.writeGroup(
         new GroupCommits("g1", List.of(new GroupCommits.BackedUpCommit("liked", 0, 1, "note"))));
     writer.finish(List.of("deleted"));
 

@@ -17,13 +17,15 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Random backups, whole and harmed. {@code -Dottla.seed=…} plays a failure again. */
+/**
+ * Reads random backups, both intact and corrupt. Reproduce a failure with {@code -Dottla.seed=…}.
+ */
 class BackupReaderTest {
   private final long seed = Long.getLong("ottla.seed", System.nanoTime());
   private final Random random = new Random(seed);
 
   @Test
-  void aWholeBackupIsReadAsItWasWritten() throws IOException {
+  void intactBackupRoundTrips() throws IOException {
     for (int round = 0; round < 200; round++) {
       RandomBackup backup = new RandomBackup(random);
       List<String> batches = new ArrayList<>();
@@ -32,36 +34,36 @@ class BackupReaderTest {
       BackupManifest manifest =
           BackupReader.read(
               new ByteArrayInputStream(backup.bytes),
-              new BackupContent() {
+              new BackupVisitor() {
                 @Override
-                public void heading(BackupHeader heading) {
-                  assertThat(heading).isEqualTo(backup.heading);
+                public void onHeader(BackupHeader header) {
+                  assertThat(header).isEqualTo(backup.header);
                 }
 
                 @Override
-                public void batches(int topic, int partition, ByteBuffer some) {
-                  batches.add(RandomBackup.text(topic, partition, some));
+                public void onBatches(int topic, int partition, ByteBuffer buffer) {
+                  batches.add(RandomBackup.fingerprint(topic, partition, buffer));
                 }
 
                 @Override
-                public void group(GroupCommits group) {
+                public void onGroup(GroupCommits group) {
                   groups.add(group);
                 }
               });
 
       assertThat(batches).as("seed=%d", seed).isEqualTo(backup.batches);
       assertThat(groups).as("seed=%d", seed).isEqualTo(backup.groups);
-      assertThat(manifest.groups()).isEqualTo(groups.size());
+      assertThat(manifest.groupCount()).isEqualTo(groups.size());
     }
   }
 
   @Test
-  void aBackupThatIsCutAnywhereIsRefused() throws IOException {
-    byte[] whole = new RandomBackup(random).bytes;
-    for (int length = 0; length < whole.length; length++) {
-      byte[] cut = Arrays.copyOf(whole, length);
+  void rejectsBackupTruncatedAtAnyLength() throws IOException {
+    byte[] intact = new RandomBackup(random).bytes;
+    for (int length = 0; length < intact.length; length++) {
+      byte[] truncated = Arrays.copyOf(intact, length);
 
-      assertThatThrownBy(() -> check(cut))
+      assertThatThrownBy(() -> verify(truncated))
           .as("length=%d seed=%d", length, seed)
           .isInstanceOf(DamagedBackupException.class)
           .hasMessageContaining("cut short")
@@ -70,76 +72,79 @@ class BackupReaderTest {
   }
 
   @Test
-  void everyChangedBitIsFound() throws IOException {
-    byte[] whole = new RandomBackup(random).bytes;
-    for (int at = 0; at < whole.length; at++) {
-      byte[] harmed = whole.clone();
-      harmed[at] ^= (byte) (1 << random.nextInt(8));
+  void detectsBitFlipInAnyByte() throws IOException {
+    byte[] intact = new RandomBackup(random).bytes;
+    for (int position = 0; position < intact.length; position++) {
+      byte[] corrupt = intact.clone();
+      corrupt[position] ^= (byte) (1 << random.nextInt(8));
 
-      assertThatThrownBy(() -> check(harmed))
-          .as("at=%d seed=%d", at, seed)
+      assertThatThrownBy(() -> verify(corrupt))
+          .as("position=%d seed=%d", position, seed)
           .isInstanceOf(DamagedBackupException.class);
     }
   }
 
   @Test
-  void whatFollowsTheEndIsRefused() throws IOException {
-    byte[] whole = new RandomBackup(random).bytes;
+  void rejectsTrailingBytes() throws IOException {
+    byte[] intact = new RandomBackup(random).bytes;
 
-    assertThatThrownBy(() -> check(Arrays.copyOf(whole, whole.length + 1)))
+    assertThatThrownBy(() -> verify(Arrays.copyOf(intact, intact.length + 1)))
         .isInstanceOf(DamagedBackupException.class)
         .hasMessageContaining("something follows the end")
-        .hasMessageContaining("byte " + whole.length);
+        .hasMessageContaining("byte " + intact.length);
   }
 
   @Test
-  void aMissingFileIsFound() throws IOException {
+  void detectsMissingFile() throws IOException {
     RandomBackup backup = new RandomBackup(random);
     while (backup.batches.size() < 2) {
       backup = new RandomBackup(random);
     }
-    int second = backup.bytes.length;
-    byte[] without = new byte[0];
-    for (int at = 0, files = 0; files < 3; files++) {
-      long size = TarHeader.sizeBytes(Arrays.copyOfRange(backup.bytes, at, at + 512));
-      int next = at + 512 + (int) size + TarHeader.paddingBytes(size);
-      if (files == 1) { // the first file of batches
-        second = next;
-        without = join(Arrays.copyOf(backup.bytes, at), backup.bytes, second);
+    int resumePosition = backup.bytes.length;
+    byte[] withoutFile = new byte[0];
+    for (int position = 0, fileIndex = 0; fileIndex < 3; fileIndex++) {
+      long size = TarHeader.sizeBytes(Arrays.copyOfRange(backup.bytes, position, position + 512));
+      int next = position + 512 + (int) size + TarHeader.paddingBytes(size);
+      if (fileIndex == 1) { // Remove the first batch file.
+        resumePosition = next;
+        withoutFile = concat(Arrays.copyOf(backup.bytes, position), backup.bytes, resumePosition);
       }
-      at = next;
+      position = next;
     }
-    byte[] given = without;
+    byte[] incomplete = withoutFile;
 
-    assertThatThrownBy(() -> check(given))
+    assertThatThrownBy(() -> verify(incomplete))
         .as("seed=%d", seed)
         .isInstanceOf(DamagedBackupException.class);
   }
 
   @Test
-  void otherVersionsAndOtherFilesAreNamed() {
-    assertThatThrownBy(() -> check(of("{\"format\":\"ottla-backup\",\"version\":2,\"new\":1}")))
+  void reportsUnsupportedVersionAndUnknownFormat() {
+    assertThatThrownBy(
+            () ->
+                verify(archiveWithHeader("{\"format\":\"ottla-backup\",\"version\":2,\"new\":1}")))
         .hasMessageContaining("version 2")
         .hasMessageContaining("a newer Ottla");
-    assertThatThrownBy(() -> check(of("{\"format\":\"ottla-backup\",\"version\":0}")))
+    assertThatThrownBy(
+            () -> verify(archiveWithHeader("{\"format\":\"ottla-backup\",\"version\":0}")))
         .hasMessageContaining("the Ottla that wrote it");
-    assertThatThrownBy(() -> check(new byte[5000])).hasMessageContaining("not a backup of Ottla");
-    assertThatThrownBy(() -> check("PK".repeat(3000).getBytes(UTF_8)))
+    assertThatThrownBy(() -> verify(new byte[5000])).hasMessageContaining("not a backup of Ottla");
+    assertThatThrownBy(() -> verify("PK".repeat(3000).getBytes(UTF_8)))
         .hasMessageContaining("not a backup of Ottla");
   }
 
   @Test
-  void aBackupThatTheServerGaveUpSaysWhy() throws IOException {
+  void reportsReasonWhenServerAbortedBackup() throws IOException {
     RandomBackup backup = new RandomBackup(random);
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    BackupWriter.begin(out, backup.heading).fail("the disk is full");
+    BackupWriter.begin(out, backup.header).abort("the disk is full");
 
-    assertThatThrownBy(() -> check(out.toByteArray()))
+    assertThatThrownBy(() -> verify(out.toByteArray()))
         .hasMessageContaining("the server gave it up: the disk is full");
   }
 
   @Test
-  void tarAndSha256sumReadIt(@TempDir Path directory) throws Exception {
+  void backupIsCompatibleWithTarAndSha256sum(@TempDir Path directory) throws Exception {
     RandomBackup backup = new RandomBackup(random);
     while (backup.batches.isEmpty() || backup.groups.isEmpty()) {
       backup = new RandomBackup(random);
@@ -148,7 +153,8 @@ class BackupReaderTest {
 
     assertThat(run(directory, "tar", "-xf", "b.tar")).isEqualTo(0);
     assertThat(run(directory, "sha256sum", "-c", "--quiet", "manifest.sha256")).isEqualTo(0);
-    assertThat(directory.resolve("backup.json")).hasBinaryContent(BackupJson.line(backup.heading));
+    assertThat(directory.resolve("backup.json"))
+        .hasBinaryContent(BackupJson.writeLine(backup.header));
     try (var files = Files.walk(directory.resolve("topics"))) {
       assertThat(files.filter(Files::isRegularFile)).hasSize(backup.batches.size());
     }
@@ -158,21 +164,21 @@ class BackupReaderTest {
     return new ProcessBuilder(command).directory(directory.toFile()).inheritIO().start().waitFor();
   }
 
-  private static byte[] of(String heading) {
-    byte[] json = heading.getBytes(UTF_8);
-    return join(
-        join(TarHeader.of("backup.json", json.length, 5), json, 0),
+  private static byte[] archiveWithHeader(String header) {
+    byte[] json = header.getBytes(UTF_8);
+    return concat(
+        concat(TarHeader.encode("backup.json", json.length, 5), json, 0),
         new byte[TarHeader.paddingBytes(json.length)],
         0);
   }
 
-  private static byte[] join(byte[] first, byte[] second, int from) {
-    byte[] joined = Arrays.copyOf(first, first.length + second.length - from);
-    System.arraycopy(second, from, joined, first.length, second.length - from);
+  private static byte[] concat(byte[] first, byte[] resumePosition, int from) {
+    byte[] joined = Arrays.copyOf(first, first.length + resumePosition.length - from);
+    System.arraycopy(resumePosition, from, joined, first.length, resumePosition.length - from);
     return joined;
   }
 
-  private static void check(byte[] bytes) throws IOException {
-    BackupReader.read(new ByteArrayInputStream(bytes), BackupContent.CHECKED_ONLY);
+  private static void verify(byte[] bytes) throws IOException {
+    BackupReader.read(new ByteArrayInputStream(bytes), BackupVisitor.DISCARD);
   }
 }

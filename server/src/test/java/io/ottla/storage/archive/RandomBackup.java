@@ -13,15 +13,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/** A small backup of random content, and what is in it. */
+/**
+ * A small random backup archive, together with the contents that a reader is expected to find in
+ * it.
+ */
 final class RandomBackup {
   final byte[] bytes;
-  final BackupHeader heading;
+  final BackupHeader header;
   final List<String> batches = new ArrayList<>();
   final List<GroupCommits> groups = new ArrayList<>();
 
   RandomBackup(Random random) throws IOException {
-    List<List<List<ByteBuffer>>> all = new ArrayList<>();
+    List<List<List<ByteBuffer>>> filesByTopic = new ArrayList<>();
     List<BackedUpTopic> topics = new ArrayList<>();
     int topicCount = random.nextInt(4);
     for (int t = 0; t < topicCount; t++) {
@@ -29,27 +32,27 @@ final class RandomBackup {
       List<List<ByteBuffer>> partitions = new ArrayList<>();
       for (int p = 0; p <= random.nextInt(3); p++) {
         partitions.add(new ArrayList<>());
-        ranges.add(partition(random, partitions.getLast()));
+        ranges.add(randomPartition(random, partitions.getLast()));
       }
-      all.add(partitions);
+      filesByTopic.add(partitions);
       String name = "topic-" + t + "x".repeat(random.nextInt(2) * 200);
       topics.add(
           new BackedUpTopic(
               name, -1, -1, 1024, "none", "delete", 1 << 20, "log_append_time", ranges));
     }
-    heading =
+    header =
         new BackupHeader(
             "2026-12-21T13:45:11Z",
             new BackupHeader.BackedUpCluster("c1", 0, 3, 3, 168, 7, 9),
             random.nextBoolean(),
             topics);
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    BackupWriter writer = BackupWriter.begin(out, heading);
-    for (int t = 0; t < all.size(); t++) {
-      for (int p = 0; p < all.get(t).size(); p++) {
-        for (ByteBuffer file : all.get(t).get(p)) {
-          writer.batches(t, p, file);
-          batches.add(text(t, p, file));
+    BackupWriter writer = BackupWriter.begin(out, header);
+    for (int t = 0; t < filesByTopic.size(); t++) {
+      for (int p = 0; p < filesByTopic.get(t).size(); p++) {
+        for (ByteBuffer file : filesByTopic.get(t).get(p)) {
+          writer.writeBatches(t, p, file);
+          batches.add(fingerprint(t, p, file));
         }
       }
     }
@@ -58,40 +61,41 @@ final class RandomBackup {
       groups.add(
           new GroupCommits(
               "größe-" + g, List.of(new GroupCommits.BackedUpCommit("topic-0", 0, g, "note"))));
-      writer.group(groups.getLast());
+      writer.writeGroup(groups.getLast());
     }
     writer.finish(List.of());
     bytes = out.toByteArray();
   }
 
-  static String text(int topic, int partition, ByteBuffer batches) {
+  static String fingerprint(int topic, int partition, ByteBuffer batches) {
     byte[] copy = new byte[batches.remaining()];
     batches.get(batches.position(), copy);
-    return topic + "-" + partition + ":" + PartSums.of(copy);
+    return topic + "-" + partition + ":" + PartDigests.sha256Hex(copy);
   }
 
-  private static BackedUpRange partition(Random random, List<ByteBuffer> files) {
-    long base = random.nextInt(3) * 1000L;
-    long start = base;
-    long next = base;
+  private static BackedUpRange randomPartition(Random random, List<ByteBuffer> files) {
+    long baseOffset = random.nextInt(3) * 1000L;
+    long startOffset = baseOffset;
+    long nextOffset = baseOffset;
     int fileCount = random.nextInt(4);
     for (int f = 0; f < fileCount; f++) {
       ByteArrayOutputStream file = new ByteArrayOutputStream();
       for (int b = 0; b <= random.nextInt(3); b++) {
-        int offsets = 1 + random.nextInt(5);
-        file.writeBytes(batch(random, next, offsets));
-        start = next == base ? base + random.nextInt(offsets) : start;
-        next += offsets;
+        int offsetCount = 1 + random.nextInt(5);
+        file.writeBytes(randomBatch(random, nextOffset, offsetCount));
+        startOffset =
+            nextOffset == baseOffset ? baseOffset + random.nextInt(offsetCount) : startOffset;
+        nextOffset += offsetCount;
       }
       files.add(ByteBuffer.wrap(file.toByteArray()));
     }
-    return new BackedUpRange(start, next);
+    return new BackedUpRange(startOffset, nextOffset);
   }
 
-  private static byte[] batch(Random random, long baseOffset, int offsets) {
+  private static byte[] randomBatch(Random random, long baseOffset, int offsetCount) {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE);
-    for (int delta = 0; delta < offsets; delta++) {
-      if (random.nextInt(4) > 0) { // the others are missing, as after a compaction
+    for (int delta = 0; delta < offsetCount; delta++) {
+      if (random.nextInt(4) > 0) { // Leave offset gaps, as compaction does.
         builder.append(
             delta,
             1000L + delta,
@@ -100,7 +104,7 @@ final class RandomBackup {
             List.<Header>of());
       }
     }
-    ByteBuffer batch = builder.buildOver(offsets);
+    ByteBuffer batch = builder.buildSparse(offsetCount);
     batch.putLong(0, baseOffset);
     batch.putInt(12, 3);
     byte[] bytes = new byte[batch.remaining()];

@@ -20,68 +20,72 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a person, a bad disk or another version may do to the file. */
+/**
+ * Tests recovery of the catalog file from manual edits, disk corruption and incompatible versions.
+ */
 class CatalogDamageTest {
   @TempDir private Path directory;
   private Path file;
-  private final Rows rows = Rows.small();
+  private final CatalogFixture rows = CatalogFixture.small();
 
   @BeforeEach
-  void nameTheFile() {
+  void setUp() {
     file = directory.resolve("catalog.db");
   }
 
   @Test
-  void missingFileIsMadeAnew() throws Exception {
-    projectOnce();
+  void rebuildsMissingFile() throws Exception {
+    projectAndVerify();
     Files.delete(file);
 
-    projectOnce();
+    projectAndVerify();
 
-    assertThat(damaged()).isEmpty();
+    assertThat(quarantinedFiles()).isEmpty();
   }
 
   @Test
-  void garbageIsSetAside() throws Exception {
+  void quarantinesFileWithRandomContent() throws Exception {
     byte[] garbage = new byte[10_000];
     new Random(1).nextBytes(garbage);
     Files.write(file, garbage);
 
-    projectOnce();
+    projectAndVerify();
 
-    assertThat(damaged()).containsExactly("catalog.db.damaged-1");
+    assertThat(quarantinedFiles()).containsExactly("catalog.db.damaged-1");
     assertThat(directory.resolve("catalog.db.damaged-1")).hasBinaryContent(garbage);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 15, 100, 4095, 4096, 10_000, 40_000})
-  void truncatedFileIsMadeAnew(int length) throws Exception {
-    projectOnce();
+  void rebuildsTruncatedFile(int length) throws Exception {
+    projectAndVerify();
     try (var channel = Files.newByteChannel(file, StandardOpenOption.WRITE)) {
       channel.truncate(length);
     }
 
-    projectOnce();
+    projectAndVerify();
   }
 
   @Test
-  void anyFlippedBitIsFoundOrHarmless() throws Exception {
-    projectOnce();
-    byte[] whole = Files.readAllBytes(file);
+  void bitFlipIsDetectedOrHarmless() throws Exception {
+    projectAndVerify();
+    byte[] intact = Files.readAllBytes(file);
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     Random random = new Random(seed);
 
     for (int i = 0; i < 60; i++) {
-      byte[] flipped = whole.clone();
-      int at = i < 30 ? random.nextInt(200) : random.nextInt(whole.length);
-      flipped[at] ^= (byte) (1 << random.nextInt(8));
+      byte[] flipped = intact.clone();
+      int position = i < 30 ? random.nextInt(200) : random.nextInt(intact.length);
+      flipped[position] ^= (byte) (1 << random.nextInt(8));
       Files.write(file, flipped);
       try (Catalog catalog = Catalog.open(file)) {
-        assertThat(catalog.project(rows.snapshot())).as("seed " + seed).isTrue();
+        assertThat(catalog.update(rows.snapshot())).as("seed " + seed).isTrue();
       }
-      assertThat(Rows.shown(file)).as("seed " + seed + " byte " + at).isEqualTo(rows.expected());
+      assertThat(CatalogFixture.readTables(file))
+          .as("seed " + seed + " byte " + position)
+          .isEqualTo(rows.expected());
     }
-    assertThat(damaged()).hasSizeLessThanOrEqualTo(2);
+    assertThat(quarantinedFiles()).hasSizeLessThanOrEqualTo(2);
   }
 
   @ParameterizedTest
@@ -100,20 +104,21 @@ class CatalogDamageTest {
         "CREATE TABLE mine (t TEXT REFERENCES topics(id)); INSERT INTO mine SELECT id FROM topics",
         "PRAGMA writable_schema = ON; UPDATE sqlite_master SET rootpage = 3 WHERE name = 'topics'"
       })
-  void fileThatIsNoLongerACatalogIsSetAside(String edit) throws Exception {
-    projectOnce();
-    SqliteJudge.run(file, edit);
+  void quarantinesFileWithIncompatibleSchema(String edit) throws Exception {
+    projectAndVerify();
+    SqliteClient.run(file, edit);
 
     try (Catalog catalog = Catalog.open(file)) {
-      Rows changed = new Rows().broker(1, "running").topic(new UUID(8, 8), "n", 1);
-      assertThat(catalog.project(changed.producer(9, "p").snapshot())).isTrue();
-      assertThat(Rows.shown(file)).isEqualTo(changed.expected());
+      CatalogFixture changed =
+          new CatalogFixture().broker(1, "running").topic(new UUID(8, 8), "n", 1);
+      assertThat(catalog.update(changed.producer(9, "p").snapshot())).isTrue();
+      assertThat(CatalogFixture.readTables(file)).isEqualTo(changed.expected());
 
-      SqliteJudge.run(file, edit.contains("mine") ? "SELECT 1" : edit);
-      assertThat(catalog.project(rows.snapshot())).as("while it is open").isTrue();
-      assertThat(Rows.shown(file)).isEqualTo(rows.expected());
+      SqliteClient.run(file, edit.contains("mine") ? "SELECT 1" : edit);
+      assertThat(catalog.update(rows.snapshot())).as("edit while the catalog is open").isTrue();
+      assertThat(CatalogFixture.readTables(file)).isEqualTo(rows.expected());
     }
-    assertThat(damaged()).isNotEmpty().hasSizeLessThanOrEqualTo(2);
+    assertThat(quarantinedFiles()).isNotEmpty().hasSizeLessThanOrEqualTo(2);
   }
 
   @ParameterizedTest
@@ -134,80 +139,80 @@ class CatalogDamageTest {
         "CREATE TABLE notes (text TEXT); CREATE VIEW lag AS SELECT * FROM partitions",
         "VACUUM"
       })
-  void editsArePutRight(String edit) throws Exception {
+  void revertsExternalRowEdits(String edit) throws Exception {
     try (Catalog catalog = Catalog.open(file)) {
-      catalog.project(rows.snapshot());
-      SqliteJudge.run(file, edit);
+      catalog.update(rows.snapshot());
+      SqliteClient.run(file, edit);
 
-      assertThat(catalog.project(rows.snapshot())).isTrue();
-      assertThat(Rows.shown(file)).isEqualTo(rows.expected());
+      assertThat(catalog.update(rows.snapshot())).isTrue();
+      assertThat(CatalogFixture.readTables(file)).isEqualTo(rows.expected());
     }
     if (!edit.startsWith("CREATE")) {
-      SqliteJudge.run(file, edit);
+      SqliteClient.run(file, edit);
     }
-    projectOnce();
-    assertThat(damaged()).isEmpty();
+    projectAndVerify();
+    assertThat(quarantinedFiles()).isEmpty();
   }
 
   @Test
-  void anotherProgramsFileIsSetAside() throws Exception {
-    SqliteJudge.run(file, "CREATE TABLE notes (text TEXT); INSERT INTO notes VALUES ('precious')");
+  void quarantinesDatabaseOfAnotherApplication() throws Exception {
+    SqliteClient.run(file, "CREATE TABLE notes (text TEXT); INSERT INTO notes VALUES ('precious')");
 
-    projectOnce();
+    projectAndVerify();
 
-    assertThat(SqliteJudge.run(directory.resolve("catalog.db.damaged-1"), "SELECT * FROM notes"))
+    assertThat(SqliteClient.run(directory.resolve("catalog.db.damaged-1"), "SELECT * FROM notes"))
         .containsExactly("precious");
   }
 
   @Test
-  void directoryOrLinkInItsPlaceIsSetAside() throws Exception {
+  void quarantinesDirectoryOrSymlinkAtCatalogPath() throws Exception {
     Files.createDirectories(file.resolve("sub"));
-    projectOnce();
+    projectAndVerify();
     assertThat(directory.resolve("catalog.db.damaged-1/sub")).isDirectory();
 
     Files.delete(file);
-    Path elsewhere = Files.writeString(directory.resolve("elsewhere"), "untouched", UTF_8);
-    Files.createSymbolicLink(file, elsewhere);
-    projectOnce();
-    assertThat(elsewhere).hasContent("untouched");
+    Path linkTarget = Files.writeString(directory.resolve("elsewhere"), "untouched", UTF_8);
+    Files.createSymbolicLink(file, linkTarget);
+    projectAndVerify();
+    assertThat(linkTarget).hasContent("untouched");
     assertThat(file).isRegularFile();
   }
 
   @Test
-  void onlyTheNewestDamagedOnesAreKept() throws Exception {
+  void keepsOnlyNewestQuarantinedFiles() throws Exception {
     for (int i = 1; i <= 5; i++) {
       Files.writeString(file, "garbage ".repeat(200) + i, UTF_8);
-      projectOnce();
+      projectAndVerify();
     }
 
-    assertThat(damaged()).containsExactly("catalog.db.damaged-4", "catalog.db.damaged-5");
+    assertThat(quarantinedFiles()).containsExactly("catalog.db.damaged-4", "catalog.db.damaged-5");
     assertThat(Files.readString(directory.resolve("catalog.db.damaged-5"))).endsWith("5");
   }
 
   @Test
-  void fileTakenAwayWhileOpenIsMadeAnew() throws Exception {
+  void rebuildsFileRemovedWhileOpen() throws Exception {
     try (Catalog catalog = Catalog.open(file)) {
-      catalog.project(rows.snapshot());
+      catalog.update(rows.snapshot());
       Files.delete(file);
-      assertThat(catalog.project(rows.snapshot())).isTrue();
-      assertThat(Rows.shown(file)).isEqualTo(rows.expected());
+      assertThat(catalog.update(rows.snapshot())).isTrue();
+      assertThat(CatalogFixture.readTables(file)).isEqualTo(rows.expected());
 
       Files.delete(directory.resolve("catalog.db-wal"));
-      assertThat(catalog.project(rows.snapshot())).isTrue();
-      assertThat(Rows.shown(file)).isEqualTo(rows.expected());
+      assertThat(catalog.update(rows.snapshot())).isTrue();
+      assertThat(CatalogFixture.readTables(file)).isEqualTo(rows.expected());
 
       Files.move(file, directory.resolve("mine.db"));
       Files.writeString(file, "garbage ".repeat(1000), UTF_8);
-      assertThat(catalog.project(rows.snapshot())).isTrue();
-      assertThat(Rows.shown(file)).isEqualTo(rows.expected());
+      assertThat(catalog.update(rows.snapshot())).isTrue();
+      assertThat(CatalogFixture.readTables(file)).isEqualTo(rows.expected());
     }
   }
 
   @Test
-  void fileOverwrittenWhileOpenIsMadeAnew() throws Exception {
+  void rebuildsFileOverwrittenWhileOpen() throws Exception {
     try (Catalog catalog = Catalog.open(file)) {
-      catalog.project(rows.snapshot());
-      SqliteJudge.run(file, "PRAGMA wal_checkpoint(TRUNCATE)");
+      catalog.update(rows.snapshot());
+      SqliteClient.run(file, "PRAGMA wal_checkpoint(TRUNCATE)");
       byte[] garbage = new byte[(int) Files.size(file)];
       new Random(2).nextBytes(garbage);
       try (var channel = Files.newByteChannel(file, StandardOpenOption.WRITE)) {
@@ -216,37 +221,37 @@ class CatalogDamageTest {
 
       for (int i = 0; i < 3; i++) {
         rows.producer(100 + i, "more");
-        assertThat(catalog.project(rows.snapshot())).isTrue();
+        assertThat(catalog.update(rows.snapshot())).isTrue();
       }
     }
-    projectOnce();
+    projectAndVerify();
   }
 
   @Test
-  void rebuiltCatalogGoesOnAsBefore() throws Exception {
+  void rebuiltCatalogKeepsIdsAfterReopening() throws Exception {
     Files.writeString(file, "garbage ".repeat(1000), UTF_8);
-    projectOnce();
-    Map<String, String> ids = Rows.givenIds(file);
+    projectAndVerify();
+    Map<String, String> ids = CatalogFixture.generatedIds(file);
 
-    projectOnce();
+    projectAndVerify();
 
-    assertThat(Rows.givenIds(file)).isEqualTo(ids);
+    assertThat(CatalogFixture.generatedIds(file)).isEqualTo(ids);
   }
 
   @Test
-  void missingDirectoryIsADiskFailure() {
+  void missingDirectoryThrowsIoException() {
     assertThatThrownBy(() -> Catalog.open(directory.resolve("gone/catalog.db")))
         .isInstanceOf(IOException.class);
   }
 
-  private void projectOnce() throws Exception {
+  private void projectAndVerify() throws Exception {
     try (Catalog catalog = Catalog.open(file)) {
-      assertThat(catalog.project(rows.snapshot())).isTrue();
+      assertThat(catalog.update(rows.snapshot())).isTrue();
     }
-    assertThat(Rows.shown(file)).isEqualTo(rows.expected());
+    assertThat(CatalogFixture.readTables(file)).isEqualTo(rows.expected());
   }
 
-  private List<String> damaged() throws IOException {
+  private List<String> quarantinedFiles() throws IOException {
     try (Stream<Path> files = Files.list(directory)) {
       return files
           .map(path -> path.getFileName().toString())

@@ -13,50 +13,51 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Somebody has the file open, in a transaction that does not end. */
+/** Tests the catalog while another SQLite client holds a long-running transaction on the file. */
 @Timeout(60)
 class CatalogLockTest {
-  private static final Duration SOON = Duration.ofSeconds(3);
+  private static final Duration MAX_BLOCKING_TIME = Duration.ofSeconds(3);
 
   @TempDir private Path directory;
   private Path file;
-  private final Rows rows = Rows.small();
+  private final CatalogFixture rows = CatalogFixture.small();
 
   @BeforeEach
-  void projectOnce() throws Exception {
+  void createCatalog() throws Exception {
     file = directory.resolve("catalog.db");
     try (Catalog catalog = Catalog.open(file)) {
-      catalog.project(rows.snapshot());
+      catalog.update(rows.snapshot());
     }
   }
 
   @Test
-  void readerHindersNobody() throws Exception {
+  void externalReaderDoesNotBlockUpdates() throws Exception {
     try (Catalog catalog = Catalog.open(file);
-        AutoCloseable reader = SqliteJudge.hold(file, "BEGIN; SELECT count(*) FROM topics")) {
+        AutoCloseable reader =
+            SqliteClient.holdTransaction(file, "BEGIN; SELECT count(*) FROM topics")) {
       assertThat(reader).isNotNull();
       rows.producer(2, "web-2");
-      assertThat(catalog.project(rows.snapshot())).isTrue();
-      assertThat(Rows.shown(file)).isEqualTo(rows.expected());
+      assertThat(catalog.update(rows.snapshot())).isTrue();
+      assertThat(CatalogFixture.readTables(file)).isEqualTo(rows.expected());
     }
   }
 
   @Test
-  void writerDelaysUntilItLetsGo() throws Exception {
+  void externalWriterDefersUpdatesUntilItReleasesLock() throws Exception {
     try (Catalog catalog = Catalog.open(file)) {
-      catalog.project(rows.snapshot());
+      catalog.update(rows.snapshot());
       try (AutoCloseable writer =
-          SqliteJudge.hold(file, "BEGIN IMMEDIATE; DELETE FROM producers")) {
+          SqliteClient.holdTransaction(file, "BEGIN IMMEDIATE; DELETE FROM producers")) {
         assertThat(writer).isNotNull();
-        assertThat(catalog.project(rows.snapshot())).as("nothing to write").isTrue();
+        assertThat(catalog.update(rows.snapshot())).as("nothing to write").isTrue();
         rows.producer(2, "web-2");
         long startNanos = System.nanoTime();
-        assertThat(catalog.project(rows.snapshot())).isFalse();
-        assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(SOON);
+        assertThat(catalog.update(rows.snapshot())).isFalse();
+        assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(MAX_BLOCKING_TIME);
       }
 
-      assertThat(catalog.project(rows.snapshot())).isTrue();
-      assertThat(Rows.shown(file)).isEqualTo(rows.expected());
+      assertThat(catalog.update(rows.snapshot())).isTrue();
+      assertThat(CatalogFixture.readTables(file)).isEqualTo(rows.expected());
     }
   }
 
@@ -67,61 +68,63 @@ class CatalogLockTest {
         "BEGIN EXCLUSIVE",
         "PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE; DELETE FROM topics"
       })
-  void lockedFileIsOpenedOnceItIsFree(String lock) throws Exception {
+  void opensLockedFileOnceLockIsReleased(String lockSql) throws Exception {
     rows.producer(2, "web-2");
     Catalog catalog;
-    try (AutoCloseable holder = SqliteJudge.hold(file, lock)) {
+    try (AutoCloseable holder = SqliteClient.holdTransaction(file, lockSql)) {
       assertThat(holder).isNotNull();
       long startNanos = System.nanoTime();
       catalog = Catalog.open(file);
-      assertThat(catalog.project(rows.snapshot())).isFalse();
-      assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(SOON);
+      assertThat(catalog.update(rows.snapshot())).isFalse();
+      assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(MAX_BLOCKING_TIME);
     }
     try (catalog) {
-      assertThat(catalog.project(rows.snapshot())).isTrue();
+      assertThat(catalog.update(rows.snapshot())).isTrue();
     }
 
-    assertThat(Rows.shown(file)).isEqualTo(rows.expected());
+    assertThat(CatalogFixture.readTables(file)).isEqualTo(rows.expected());
     try (var files = Files.list(directory)) {
-      assertThat(files).as("nothing was set aside").hasSize(1);
+      assertThat(files).as("no file was quarantined").hasSize(1);
     }
   }
 
   @Test
-  void writerThatCommitsIsOverruled() throws Exception {
+  void overwritesChangesCommittedByExternalWriter() throws Exception {
     try (Catalog catalog = Catalog.open(file)) {
-      catalog.project(rows.snapshot());
-      AutoCloseable writer = SqliteJudge.hold(file, "BEGIN IMMEDIATE; DELETE FROM producers");
+      catalog.update(rows.snapshot());
+      AutoCloseable writer =
+          SqliteClient.holdTransaction(file, "BEGIN IMMEDIATE; DELETE FROM producers");
       rows.producer(2, "web-2");
-      assertThat(catalog.project(rows.snapshot())).isFalse();
+      assertThat(catalog.update(rows.snapshot())).isFalse();
       writer.close();
-      SqliteJudge.run(file, "DELETE FROM producers; DELETE FROM consumers");
+      SqliteClient.run(file, "DELETE FROM producers; DELETE FROM consumers");
 
-      assertThat(catalog.project(rows.snapshot())).isTrue();
-      assertThat(Rows.shown(file)).isEqualTo(rows.expected());
+      assertThat(catalog.update(rows.snapshot())).isTrue();
+      assertThat(CatalogFixture.readTables(file)).isEqualTo(rows.expected());
     }
   }
 
   @Test
-  void readerThatNeverEndsCostsBoundedDisk() throws Exception {
+  void walSizeIsBoundedDespiteLongRunningReader() throws Exception {
     long limitBytes = 300_000;
     Path wal = directory.resolve("catalog.db-wal");
     try (Catalog catalog = Catalog.open(file, Schema.current(), limitBytes)) {
-      catalog.project(rows.snapshot());
-      try (AutoCloseable reader = SqliteJudge.hold(file, "BEGIN; SELECT count(*) FROM topics")) {
+      catalog.update(rows.snapshot());
+      try (AutoCloseable reader =
+          SqliteClient.holdTransaction(file, "BEGIN; SELECT count(*) FROM topics")) {
         assertThat(reader).isNotNull();
-        boolean shown = true;
-        for (int topic = 0; shown && topic < 200; topic++) {
+        boolean projected = true;
+        for (int topic = 0; projected && topic < 200; topic++) {
           rows.topic(new UUID(6, topic), "t" + topic, 20);
-          shown = catalog.project(rows.snapshot());
+          projected = catalog.update(rows.snapshot());
         }
-        assertThat(shown).isFalse();
+        assertThat(projected).isFalse();
         assertThat(Files.size(wal)).isLessThan(2 * limitBytes);
       }
 
-      assertThat(catalog.project(rows.snapshot())).isTrue();
+      assertThat(catalog.update(rows.snapshot())).isTrue();
       assertThat(Files.size(wal)).isLessThan(2 * limitBytes);
-      assertThat(Rows.shown(file)).isEqualTo(rows.expected());
+      assertThat(CatalogFixture.readTables(file)).isEqualTo(rows.expected());
     }
   }
 }

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Random snapshots, restarts and edits, against the rows themselves. A failure names its seed;
- * {@code -Dottla.seed=…} plays it again.
+ * Compares the catalog with the expected rows under random snapshots, restarts and external edits.
+ * A failure reports its seed; reproduce it with {@code -Dottla.seed=…}.
  */
 class CatalogRandomTest {
   private static final List<String> EDITS =
@@ -30,29 +30,29 @@ class CatalogRandomTest {
   @TempDir private Path directory;
 
   @Test
-  void fileShowsEverySnapshotAndKeepsIds() throws Exception {
+  void catalogMatchesEverySnapshotAndKeepsIdsStable() throws Exception {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     Random random = new Random(seed);
     Path file = directory.resolve("catalog.db");
     Catalog catalog = Catalog.open(file);
-    Map<String, String> ids = new HashMap<>();
+    Map<String, String> previousIds = new HashMap<>();
     boolean edited = false;
     for (int step = 0; step < 60; step++) {
-      String where = "seed " + seed + " step " + step;
-      Rows rows = randomRows(random);
-      assertThat(catalog.project(rows.snapshot())).as(where).isTrue();
+      String description = "seed " + seed + " step " + step;
+      CatalogFixture rows = randomRows(random);
+      assertThat(catalog.update(rows.snapshot())).as(description).isTrue();
 
-      assertThat(Rows.shown(file)).as(where).isEqualTo(rows.expected());
-      Map<String, String> now = Rows.givenIds(file);
+      assertThat(CatalogFixture.readTables(file)).as(description).isEqualTo(rows.expected());
+      Map<String, String> currentIds = CatalogFixture.generatedIds(file);
       if (!edited) {
-        Map<String, String> stayed = new HashMap<>(now);
-        stayed.keySet().retainAll(ids.keySet());
-        assertThat(ids).as(where).containsAllEntriesOf(stayed);
+        Map<String, String> survivingIds = new HashMap<>(currentIds);
+        survivingIds.keySet().retainAll(previousIds.keySet());
+        assertThat(previousIds).as(description).containsAllEntriesOf(survivingIds);
       }
-      ids = now;
+      previousIds = currentIds;
       edited = random.nextInt(5) == 0;
       if (edited) {
-        SqliteJudge.run(file, EDITS.get(random.nextInt(EDITS.size())));
+        SqliteClient.run(file, EDITS.get(random.nextInt(EDITS.size())));
       }
       if (random.nextInt(4) == 0) {
         catalog.close();
@@ -65,8 +65,8 @@ class CatalogRandomTest {
     }
   }
 
-  private static Rows randomRows(Random random) {
-    Rows rows = new Rows();
+  private static CatalogFixture randomRows(Random random) {
+    CatalogFixture rows = new CatalogFixture();
     for (int broker = 1; broker <= 3; broker++) {
       rows.broker(broker, random.nextInt(4) == 0 ? "stopped" : "running");
     }

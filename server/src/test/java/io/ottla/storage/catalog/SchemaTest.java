@@ -17,102 +17,106 @@ class SchemaTest {
 
   @TempDir private Path directory;
   private Path file;
-  private final Rows rows = Rows.small();
+  private final CatalogFixture rows = CatalogFixture.small();
 
   @BeforeEach
-  void nameTheFile() {
+  void setUp() {
     file = directory.resolve("catalog.db");
   }
 
   @Test
-  void everyReleasedVersionBecomesTheCurrentOne() throws Exception {
-    List<String> steps = Schema.released();
-    assertThat(steps).hasSizeGreaterThanOrEqualTo(2);
-    for (int version = 1; version <= steps.size(); version++) {
-      Path old = directory.resolve("version-" + version + ".db");
-      try (Catalog catalog = Catalog.open(old, new Schema(steps.subList(0, version)), NO_LIMIT)) {
-        catalog.project(rows.snapshot());
+  void migratesEveryReleasedVersionToCurrent() throws Exception {
+    List<String> migrations = Schema.loadMigrations();
+    assertThat(migrations).hasSizeGreaterThanOrEqualTo(2);
+    for (int version = 1; version <= migrations.size(); version++) {
+      Path oldFile = directory.resolve("version-" + version + ".db");
+      try (Catalog catalog =
+          Catalog.open(oldFile, new Schema(migrations.subList(0, version)), NO_LIMIT)) {
+        catalog.update(rows.snapshot());
       }
-      assertThat(SqliteJudge.run(old, "PRAGMA user_version")).containsExactly("" + version);
-      Map<String, String> ids = Rows.givenIds(old);
+      assertThat(SqliteClient.run(oldFile, "PRAGMA user_version")).containsExactly("" + version);
+      Map<String, String> ids = CatalogFixture.generatedIds(oldFile);
 
-      try (Catalog catalog = Catalog.open(old)) {
-        assertThat(Rows.shown(old)).as("before it is projected to").isEqualTo(rows.expected());
-        catalog.project(rows.snapshot());
+      try (Catalog catalog = Catalog.open(oldFile)) {
+        assertThat(CatalogFixture.readTables(oldFile))
+            .as("rows after migration, before any projection")
+            .isEqualTo(rows.expected());
+        catalog.update(rows.snapshot());
       }
 
-      assertThat(SqliteJudge.run(old, "PRAGMA user_version")).containsExactly("" + steps.size());
-      assertThat(Rows.shown(old)).isEqualTo(rows.expected());
-      assertThat(Rows.givenIds(old)).isEqualTo(ids);
+      assertThat(SqliteClient.run(oldFile, "PRAGMA user_version"))
+          .containsExactly("" + migrations.size());
+      assertThat(CatalogFixture.readTables(oldFile)).isEqualTo(rows.expected());
+      assertThat(CatalogFixture.generatedIds(oldFile)).isEqualTo(ids);
       assertThat(directory.resolve("version-" + version + ".db.damaged-1")).doesNotExist();
     }
   }
 
   @Test
-  void aNewFileKeepsItsTables() throws Exception {
+  void newSchemaMatchesGoldenFile() throws Exception {
     Catalog.open(file).close();
 
     Golden golden = Golden.named("catalog");
-    for (String question :
+    for (String query :
         List.of(
             "PRAGMA application_id",
             "PRAGMA user_version",
             "SELECT sql FROM sqlite_master WHERE sql NOT NULL ORDER BY name")) {
-      golden.add(question, String.join("\n", SqliteJudge.run(file, question)));
+      golden.add(query, String.join("\n", SqliteClient.run(file, query)));
     }
     golden.verify();
   }
 
   @Test
-  void laterStepKeepsTheRows() throws Exception {
-    List<String> steps = new ArrayList<>(Schema.released());
-    steps.add("ALTER TABLE producers ADD COLUMN note TEXT NOT NULL DEFAULT 'none';");
+  void migrationPreservesRows() throws Exception {
+    List<String> migrations = new ArrayList<>(Schema.loadMigrations());
+    migrations.add("ALTER TABLE producers ADD COLUMN note TEXT NOT NULL DEFAULT 'none';");
     try (Catalog catalog = Catalog.open(file)) {
-      catalog.project(rows.snapshot());
+      catalog.update(rows.snapshot());
     }
-    Map<String, String> ids = Rows.givenIds(file);
+    Map<String, String> ids = CatalogFixture.generatedIds(file);
 
-    try (Catalog catalog = Catalog.open(file, new Schema(steps), NO_LIMIT)) {
+    try (Catalog catalog = Catalog.open(file, new Schema(migrations), NO_LIMIT)) {
       rows.producer(2, "web-2");
-      catalog.project(rows.snapshot());
+      catalog.update(rows.snapshot());
     }
 
-    assertThat(Rows.shown(file)).isEqualTo(rows.expected());
-    assertThat(Rows.givenIds(file)).isEqualTo(ids);
-    assertThat(SqliteJudge.run(file, "SELECT name, note FROM producers ORDER BY id"))
+    assertThat(CatalogFixture.readTables(file)).isEqualTo(rows.expected());
+    assertThat(CatalogFixture.generatedIds(file)).isEqualTo(ids);
+    assertThat(SqliteClient.run(file, "SELECT name, note FROM producers ORDER BY id"))
         .containsExactly("web-1|none", "web-2|none");
   }
 
   @Test
-  void newerVersionIsSetAsideAndMadeAnew() throws Exception {
-    List<String> steps = new ArrayList<>(Schema.released());
-    steps.add("CREATE TABLE later (id INTEGER PRIMARY KEY);");
-    try (Catalog catalog = Catalog.open(file, new Schema(steps), NO_LIMIT)) {
-      catalog.project(rows.snapshot());
+  void fileWithNewerSchemaIsQuarantinedAndRebuilt() throws Exception {
+    List<String> migrations = new ArrayList<>(Schema.loadMigrations());
+    migrations.add("CREATE TABLE later (id INTEGER PRIMARY KEY);");
+    try (Catalog catalog = Catalog.open(file, new Schema(migrations), NO_LIMIT)) {
+      catalog.update(rows.snapshot());
     }
 
     try (Catalog catalog = Catalog.open(file)) {
-      catalog.project(rows.snapshot());
+      catalog.update(rows.snapshot());
     }
 
-    assertThat(Rows.shown(file)).isEqualTo(rows.expected());
+    assertThat(CatalogFixture.readTables(file)).isEqualTo(rows.expected());
     assertThat(Files.exists(directory.resolve("catalog.db.damaged-1"))).isTrue();
   }
 
   @Test
-  void stepIsTakenEntirelyOrNotAtAll() throws Exception {
+  void failedMigrationIsRolledBack() throws Exception {
     try (Catalog catalog = Catalog.open(file)) {
-      catalog.project(rows.snapshot());
+      catalog.update(rows.snapshot());
     }
-    SqliteJudge.run(file, "PRAGMA user_version = 1");
+    SqliteClient.run(file, "PRAGMA user_version = 1");
 
     try (Catalog catalog = Catalog.open(file)) {
-      assertThat(catalog.project(rows.snapshot())).isTrue();
+      assertThat(catalog.update(rows.snapshot())).isTrue();
     }
 
-    assertThat(Rows.shown(file)).isEqualTo(rows.expected());
-    assertThat(SqliteJudge.run(directory.resolve("catalog.db.damaged-1"), "PRAGMA user_version"))
-        .as("its indexes were in the way of step 2")
+    assertThat(CatalogFixture.readTables(file)).isEqualTo(rows.expected());
+    assertThat(SqliteClient.run(directory.resolve("catalog.db.damaged-1"), "PRAGMA user_version"))
+        .as("schema version after migration 2 failed on existing indexes")
         .containsExactly("1");
   }
 }

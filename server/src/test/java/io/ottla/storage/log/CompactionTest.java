@@ -12,7 +12,7 @@ import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
-import io.ottla.storage.segment.OpenFiles;
+import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.SegmentNames;
 import io.ottla.storage.segment.SegmentSummary;
@@ -29,7 +29,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongPredicate;
 import org.junit.jupiter.api.Test;
 
-/** What one compaction makes of its segments, and what it leaves alone. */
+/** Tests the output of a single compaction, and that it does not affect other segments. */
 class CompactionTest {
   private static final LogConfig CONFIG = new LogConfig(500, 1_000_000, 90);
 
@@ -37,13 +37,13 @@ class CompactionTest {
   private final Path directory = Path.of("/broker/liked-0");
 
   @Test
-  void smallBatchesBecomeOneAndOffsetsStay() throws IOException {
-    try (PartitionLog log = filled(20)) {
-      int closed = log.segments().size() - 1;
+  void mergesSmallBatchesAndPreservesOffsets() throws IOException {
+    try (PartitionLog log = createLog(20)) {
+      int closedSegments = log.segments().size() - 1;
       long nextOffset = log.segments().getLast().baseOffset();
-      assertThat(closed).isGreaterThan(2);
+      assertThat(closedSegments).isGreaterThan(2);
 
-      assertThat(compact(log, closed, offset -> offset % 3 == 0)).isTrue();
+      assertThat(compact(log, closedSegments, offset -> offset % 3 == 0)).isTrue();
 
       SegmentSummary compacted = log.segments().getFirst();
       assertThat(log.segments()).hasSize(2);
@@ -52,7 +52,7 @@ class CompactionTest {
       assertThat(compacted.firstAppendTimeMs()).isZero();
       assertThat(compacted.lastAppendTimeMs()).isEqualTo(nextOffset - 1);
       assertThat(compacted.maxTimestampMs()).isEqualTo(10 * ((nextOffset - 1) / 3 * 3));
-      List<RecordBatch> batches = batches(log);
+      List<RecordBatch> batches = readBatches(log);
       assertThat(batches.getFirst().recordCount()).isEqualTo((int) (nextOffset + 2) / 3);
       assertThat(batches.getFirst().nextOffset()).isEqualTo(nextOffset);
       assertThat(Logs.readAll(log, 100)).contains("0=value-0", "3=value-3").endsWith("19=value-19");
@@ -61,153 +61,162 @@ class CompactionTest {
   }
 
   @Test
-  void timesOfAppendingStayWhatTheyAre() throws IOException {
-    try (PartitionLog log = PartitionLog.create(disk, directory, CONFIG, new OpenFiles(3))) {
+  void preservesLogAppendTimestamps() throws IOException {
+    try (PartitionLog log = PartitionLog.create(disk, directory, CONFIG, new OpenFileCache(3))) {
       for (int i = 0; i < 20; i++) {
         ByteBuffer batch = Logs.batch(i, "value-" + i);
-        log.append(i == 2 || i == 3 ? batch : BatchPatch.withAppendTime(batch, 1_000 + i), 0, i);
+        log.append(i == 2 || i == 3 ? batch : BatchPatch.withLogAppendTime(batch, 1_000 + i), 0, i);
       }
 
       compact(log, 1, offset -> offset > 0 && offset < 5);
 
-      List<RecordBatch> left = batches(log).subList(0, 3);
-      assertThat(left)
-          .extracting(RecordBatch::appendTimeMs)
-          .containsExactly(1_001L, RecordBatch.OWN_TIMES, 1_004L);
-      assertThat(left).extracting(RecordBatch::recordCount).containsExactly(1, 2, 1);
-      assertThat(log.times().offsetForTimestamp(1_002)).hasValue(4);
+      List<RecordBatch> remaining = readBatches(log).subList(0, 3);
+      assertThat(remaining)
+          .extracting(RecordBatch::logAppendTimeMs)
+          .containsExactly(1_001L, RecordBatch.NO_LOG_APPEND_TIME, 1_004L);
+      assertThat(remaining).extracting(RecordBatch::recordCount).containsExactly(1, 2, 1);
+      assertThat(log.timestamps().offsetForTimestamp(1_002)).hasValue(4);
     }
   }
 
   @Test
-  void aRunWithoutRecordsLeftIsOneBatchPerEpoch() throws IOException {
-    try (PartitionLog log = PartitionLog.create(disk, directory, CONFIG, new OpenFiles(3))) {
+  void removingAllRecordsLeavesOneEmptyBatchPerEpoch() throws IOException {
+    try (PartitionLog log = PartitionLog.create(disk, directory, CONFIG, new OpenFileCache(3))) {
       for (int i = 0; i < 20; i++) {
         log.append(Logs.batch(10L * i, "value-" + i), i / 4, i);
       }
-      int closed = log.segments().size() - 1;
+      int closedSegments = log.segments().size() - 1;
       long nextOffset = log.segments().getLast().baseOffset();
 
-      compact(log, closed, offset -> false);
+      compact(log, closedSegments, offset -> false);
 
       assertThat(log.segments().getFirst().maxTimestampMs()).isEqualTo(-1);
-      List<RecordBatch> batches = batches(log);
+      List<RecordBatch> batches = readBatches(log);
       for (int i = 0; batches.get(i).nextOffset() <= nextOffset; i++) {
         assertThat(batches.get(i).recordCount()).isZero();
         assertThat(batches.get(i).baseOffset()).isEqualTo(4L * i);
         assertThat(batches.get(i).leaderEpoch()).isEqualTo(i);
         assertThat(batches.get(i).records()).isEmpty();
       }
-      assertThat(log.times().offsetForTimestamp(0)).hasValue(nextOffset);
+      assertThat(log.timestamps().offsetForTimestamp(0)).hasValue(nextOffset);
       assertThat(Logs.readAll(log, 1000)).hasSize((int) (20 - nextOffset));
     }
   }
 
   @Test
-  void joinedBatchesAreBoundedAndALargeOneThatLosesNothingIsCopied() throws IOException {
-    LogConfig large = new LogConfig(1 << 20, 1_000_000, 4096);
-    ByteBuffer whole = Logs.batch(7, "x".repeat(SegmentRewriter.COPY_FROM_BYTES), "y");
-    try (PartitionLog log = PartitionLog.create(disk, directory, large, new OpenFiles(3))) {
+  void limitsMergedBatchSizeAndCopiesFullyRetainedLargeBatch() throws IOException {
+    LogConfig largeSegments = new LogConfig(1 << 20, 1_000_000, 4096);
+    ByteBuffer largeBatch = Logs.batch(7, "x".repeat(SegmentRewriter.MIN_COPY_BYTES), "y");
+    try (PartitionLog log =
+        PartitionLog.create(disk, directory, largeSegments, new OpenFileCache(3))) {
       for (int i = 0; i < 40; i++) {
         log.append(Logs.batch(1, "z".repeat(20_000)), 1, 1);
       }
-      log.append(whole, 1, 1);
+      log.append(largeBatch, 1, 1);
       log.append(Logs.batch(1, "y".repeat(600_000)), 1, 1);
 
       assertThat(compact(log, 1, offset -> offset != 3)).isTrue();
 
-      List<RecordBatch> batches = batches(log);
+      List<RecordBatch> batches = readBatches(log);
       assertThat(batches.size()).isEqualTo(5);
       assertThat(batches.subList(0, 3))
           .allSatisfy(
               batch ->
                   assertThat(batch.sizeBytes())
-                      .isBetween(250_000, SegmentRewriter.BATCH_BYTES + 100));
+                      .isBetween(250_000, SegmentRewriter.MAX_MERGED_BYTES + 100));
       RecordBatch copied = batches.get(3);
       assertThat(copied.baseOffset()).isEqualTo(40);
       assertThat(copied.bytes().position(BatchFormat.MAGIC))
-          .isEqualTo(whole.duplicate().position(BatchFormat.MAGIC));
+          .isEqualTo(largeBatch.duplicate().position(BatchFormat.MAGIC));
     }
   }
 
   @Test
-  void recordsBelowTheStartGoUnread() throws IOException {
-    try (PartitionLog log = filled(20)) {
+  void dropsRecordsBelowStartOffsetWithoutReadingThem() throws IOException {
+    try (PartitionLog log = createLog(20)) {
       log.trimFront(1);
       assertThat(log.segments().getFirst().baseOffset()).isZero();
       Path file = directory.resolve("00000000000000000000.log");
-      byte[] damaged = disk.readAll(file);
-      damaged[BatchFormat.HEADER_BYTES + 5] ^= 1; // in the batch that nobody may read
-      try (DiskFile written = disk.open(file, Disk.OpenMode.READ_WRITE)) {
-        written.write(ByteBuffer.wrap(damaged), 0);
+      byte[] corrupted = disk.readAll(file);
+      // corrupts the batch below the log start offset
+      corrupted[BatchFormat.HEADER_BYTES + 5] ^= 1;
+      try (DiskFile segmentFile = disk.open(file, Disk.OpenMode.READ_WRITE)) {
+        segmentFile.write(ByteBuffer.wrap(corrupted), 0);
       }
 
       assertThat(compact(log, 1, offset -> true)).isTrue();
 
       assertThat(log.startOffset()).isEqualTo(1);
       assertThat(log.read(0, 100)).isInstanceOf(ReadResult.OutOfRange.class);
-      assertThat(batches(log).getFirst().records().getFirst().offset()).isEqualTo(1);
-      assertThat(batches(log).getFirst().baseOffset()).isZero();
+      assertThat(readBatches(log).getFirst().records().getFirst().offset()).isEqualTo(1);
+      assertThat(readBatches(log).getFirst().baseOffset()).isZero();
       assertThat(Logs.readAll(log, 100)).hasSize(19);
     }
   }
 
   @Test
-  void whatIsNotARunOfClosedSegmentsIsLeftAlone() throws IOException {
-    try (PartitionLog log = filled(20)) {
+  void ignoresRangeNotAlignedWithClosedSegments() throws IOException {
+    try (PartitionLog log = createLog(20)) {
       List<SegmentSummary> before = log.segments();
-      long second = before.get(1).baseOffset();
-      long active = before.getLast().baseOffset();
-      KeptOffsets nothing = kept(0, 20, false);
+      long secondBaseOffset = before.get(1).baseOffset();
+      long activeBaseOffset = before.getLast().baseOffset();
+      RetainedOffsets retainNone = retainedOffsets(0, 20, false);
 
-      for (long[] run :
+      for (long[] range :
           new long[][] {
-            {0, 20}, {1, second}, {0, second + 1}, {second, second}, {second, 0}, {active, 20}
+            {0, 20},
+            {1, secondBaseOffset},
+            {0, secondBaseOffset + 1},
+            {secondBaseOffset, secondBaseOffset},
+            {secondBaseOffset, 0},
+            {activeBaseOffset, 20}
           }) {
-        Compaction wrong = new Compaction(run[0], run[1], Compression.NONE, nothing);
-        assertThat(log.compact(wrong)).as("%d to %d", run[0], run[1]).isFalse();
+        Compaction invalid = new Compaction(range[0], range[1], Compression.NONE, retainNone);
+        assertThat(log.compact(invalid)).as("%d to %d", range[0], range[1]).isFalse();
       }
       assertThat(log.segments()).isEqualTo(before);
-      log.trimFront(second);
-      assertThat(log.compact(new Compaction(0, second, Compression.NONE, nothing))).isFalse();
-      assertThat(Logs.readAll(log, 100)).hasSize((int) (20 - second));
+      log.trimFront(secondBaseOffset);
+      assertThat(log.compact(new Compaction(0, secondBaseOffset, Compression.NONE, retainNone)))
+          .isFalse();
+      assertThat(Logs.readAll(log, 100)).hasSize((int) (20 - secondBaseOffset));
     }
   }
 
   @Test
-  void filesStayUntilACheckpointWithoutThemIsDurable() throws IOException {
-    try (PartitionLog log = filled(20)) {
+  void keepsReplacedFilesUntilNextCheckpointIsDurable() throws IOException {
+    try (PartitionLog log = createLog(20)) {
       LogCapture before = log.capture();
-      before.force();
-      int closed = log.segments().size() - 1;
-      String active = SegmentNames.name(log.segments().getLast(), SegmentNames.LOG);
-      compact(log, closed, offset -> offset % 2 == 0);
+      before.flush();
+      int closedSegments = log.segments().size() - 1;
+      String activeFileName =
+          SegmentNames.fileName(log.segments().getLast(), SegmentNames.LOG_SUFFIX);
+      compact(log, closedSegments, offset -> offset % 2 == 0);
       compact(log, 1, offset -> offset % 4 == 0);
       List<String> values = Logs.readAll(log, 100);
 
-      before.removeDoomed();
-      assertThat(logFiles()).hasSize(closed + 3);
+      before.deleteObsoleteFiles();
+      assertThat(logFiles()).hasSize(closedSegments + 3);
       LogCapture after = log.capture();
-      after.force();
-      after.removeDoomed();
+      after.flush();
+      after.deleteObsoleteFiles();
 
-      assertThat(logFiles()).containsExactly("00000000000000000000.2.log", active);
+      assertThat(logFiles()).containsExactly("00000000000000000000.2.log", activeFileName);
       assertThat(after.files().getFirst().path()).hasToString("00000000000000000000.2.log");
       assertThat(Logs.readAll(log, 100)).isEqualTo(values);
     }
   }
 
   @Test
-  void aRestoreToBeforeTakesItBack() throws IOException {
+  void restoringEarlierCheckpointUndoesCompaction() throws IOException {
     LogCheckpoint checkpoint;
     List<String> values;
-    try (PartitionLog log = filled(20)) {
+    try (PartitionLog log = createLog(20)) {
       LogCapture capture = log.capture();
-      capture.force();
+      capture.flush();
       checkpoint = capture.checkpoint();
       values = Logs.readAll(log, 100);
       compact(log, log.segments().size() - 1, offset -> false);
-      log.capture().force();
+      log.capture().flush();
     }
 
     try (PartitionLog log = restore(checkpoint)) {
@@ -219,78 +228,83 @@ class CompactionTest {
   }
 
   @Test
-  void aCheckpointMakesItDurableAtOnce() throws IOException {
+  void checkpointedCompactionSurvivesPowerFailure() throws IOException {
     for (int seed = 0; seed < 20; seed++) {
-      SimulatedDisk powered = new SimulatedDisk();
+      SimulatedDisk volatileDisk = new SimulatedDisk();
       LogCheckpoint checkpoint;
       List<String> values;
-      try (PartitionLog log = filled(powered, 20)) {
-        powered.forceDirectory(Path.of("/"));
-        log.capture().force();
+      try (PartitionLog log = createLog(volatileDisk, 20)) {
+        volatileDisk.forceDirectory(Path.of("/"));
+        log.capture().flush();
         compact(log, log.segments().size() - 1, offset -> offset % 2 == 0);
         LogCapture capture = log.capture();
-        capture.force();
+        capture.flush();
         checkpoint = capture.checkpoint();
         values = Logs.readAll(log, 100);
       }
 
-      powered.powerCycle(new Random(seed));
+      volatileDisk.powerCycle(new Random(seed));
 
       try (PartitionLog log =
-          PartitionLog.restore(powered, directory, CONFIG, new OpenFiles(3), checkpoint)) {
+          PartitionLog.restore(volatileDisk, directory, CONFIG, new OpenFileCache(3), checkpoint)) {
         assertThat(Logs.readAll(log, 100)).isEqualTo(values);
       }
     }
   }
 
-  /** The reader has looked its segment up when the segment is replaced and its file removed. */
+  /**
+   * The segment is replaced and its file deleted after the reader has looked it up, but before the
+   * file is opened.
+   */
   @Test
-  void aReaderWhoseSegmentIsGoneLooksItUpAnew() throws IOException {
+  void readerRetriesLookupWhenSegmentIsReplaced() throws IOException {
     AtomicReference<Runnable> onOpen = new AtomicReference<>(() -> {});
-    OpenFiles one = new OpenFiles(1);
-    try (PartitionLog log = PartitionLog.create(watched(onOpen), directory, CONFIG, one)) {
+    OpenFileCache openFiles = new OpenFileCache(1);
+    try (PartitionLog log =
+        PartitionLog.create(diskWithOpenHook(onOpen), directory, CONFIG, openFiles)) {
       for (int i = 0; i < 20; i++) {
         log.append(Logs.batch(10L * i, "value-" + i), 1, i);
       }
       Runnable compaction =
           () -> {
             onOpen.set(() -> {});
-            compactAndRemove(log);
+            compactAndDeleteOldFiles(log);
           };
 
       onOpen.set(compaction);
-      ReadResult.Batches read = (ReadResult.Batches) log.read(1, 1000);
+      ReadResult.Batches result = (ReadResult.Batches) log.read(1, 1000);
       assertThat(log.segments().getFirst().compactions()).isEqualTo(1);
-      assertThat(RecordBatches.in(read.bytes()).iterator().next().recordCount()).isPositive();
+      assertThat(RecordBatches.iterate(result.bytes()).iterator().next().recordCount())
+          .isPositive();
 
-      log.read(19, 1); // so that another file is open
+      log.read(19, 1); // evicts the first segment from the open-file cache
       onOpen.set(compaction);
-      assertThat(log.times().offsetForTimestamp(15)).hasValue(2);
+      assertThat(log.timestamps().offsetForTimestamp(15)).hasValue(2);
       assertThat(log.segments().getFirst().compactions()).isEqualTo(2);
 
       log.read(19, 1);
       onOpen.set(
           () -> {
             onOpen.set(() -> {});
-            throw new UncheckedIOException(new IOException("the disk fails"));
+            throw new UncheckedIOException(new IOException("injected disk failure"));
           });
-      assertThatThrownBy(() -> log.read(1, 1000)).hasMessageContaining("the disk fails");
+      assertThatThrownBy(() -> log.read(1, 1000)).hasMessageContaining("injected disk failure");
     }
   }
 
-  private static void compactAndRemove(PartitionLog log) {
+  private static void compactAndDeleteOldFiles(PartitionLog log) {
     try {
       compact(log, 1, offset -> offset != 1);
       LogCapture capture = log.capture();
-      capture.force();
-      capture.removeDoomed();
+      capture.flush();
+      capture.deleteObsoleteFiles();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  /** The disk, with something done before a file is opened to be read. */
-  private Disk watched(AtomicReference<Runnable> onOpen) {
+  /** Wraps the disk so that a hook runs before a segment file is opened for a read. */
+  private Disk diskWithOpenHook(AtomicReference<Runnable> onOpen) {
     return (Disk)
         Proxy.newProxyInstance(
             Disk.class.getClassLoader(),
@@ -308,21 +322,21 @@ class CompactionTest {
   }
 
   @Test
-  void anyFlippedBitOfItsSegmentsEndsTheLog() throws IOException {
+  void bitFlipInSourceSegmentFailsCompactionAndLaterAppends() throws IOException {
     LogCheckpoint checkpoint;
-    try (PartitionLog log = filled(8)) {
+    try (PartitionLog log = createLog(8)) {
       LogCapture capture = log.capture();
-      capture.force();
+      capture.flush();
       checkpoint = capture.checkpoint();
       assertThat(checkpoint.segments()).hasSizeGreaterThan(1);
     }
-    SegmentSummary first = checkpoint.segments().getFirst();
-    Path file = directory.resolve(SegmentNames.name(first, SegmentNames.LOG));
-    byte[] whole = disk.readAll(file);
-    for (int bit = 0; bit < 8 * whole.length; bit += 3) {
-      byte[] damaged = whole.clone();
-      damaged[bit / 8] ^= (byte) (1 << (bit % 8));
-      Logs.overwrite(disk, file, damaged);
+    SegmentSummary firstSegment = checkpoint.segments().getFirst();
+    Path file = directory.resolve(SegmentNames.fileName(firstSegment, SegmentNames.LOG_SUFFIX));
+    byte[] intact = disk.readAll(file);
+    for (int bit = 0; bit < 8 * intact.length; bit += 3) {
+      byte[] corrupted = intact.clone();
+      corrupted[bit / 8] ^= (byte) (1 << (bit % 8));
+      Logs.overwrite(disk, file, corrupted);
 
       try (PartitionLog log = restore(checkpoint)) {
         assertThatThrownBy(() -> compact(log, 1, offset -> offset > 0))
@@ -335,49 +349,49 @@ class CompactionTest {
     }
   }
 
-  private PartitionLog filled(int records) throws IOException {
-    return filled(disk, records);
+  private PartitionLog createLog(int recordCount) throws IOException {
+    return createLog(disk, recordCount);
   }
 
-  private PartitionLog filled(Disk disk, int records) throws IOException {
-    PartitionLog log = PartitionLog.create(disk, directory, CONFIG, new OpenFiles(3));
-    for (int i = 0; i < records; i++) {
+  private PartitionLog createLog(Disk disk, int recordCount) throws IOException {
+    PartitionLog log = PartitionLog.create(disk, directory, CONFIG, new OpenFileCache(3));
+    for (int i = 0; i < recordCount; i++) {
       log.append(Logs.batch(10L * i, "value-" + i), 1, i);
     }
     return log;
   }
 
   private PartitionLog restore(LogCheckpoint checkpoint) throws IOException {
-    return PartitionLog.restore(disk, directory, CONFIG, new OpenFiles(3), checkpoint);
+    return PartitionLog.restore(disk, directory, CONFIG, new OpenFileCache(3), checkpoint);
   }
 
-  private static boolean compact(PartitionLog log, int count, LongPredicate kept)
+  private static boolean compact(PartitionLog log, int segmentCount, LongPredicate retained)
       throws IOException {
-    return Logs.compact(log, 0, count, Compression.NONE, kept);
+    return Logs.compact(log, 0, segmentCount, Compression.NONE, retained);
   }
 
-  private static KeptOffsets kept(long offset, long nextOffset, boolean keep) {
-    KeptOffsets.Builder builder = new KeptOffsets.Builder(offset);
-    for (long at = offset; at < nextOffset; at++) {
-      if (keep) {
-        builder.keep(at);
+  private static RetainedOffsets retainedOffsets(long baseOffset, long nextOffset, boolean retain) {
+    RetainedOffsets.Builder builder = new RetainedOffsets.Builder(baseOffset);
+    for (long offset = baseOffset; offset < nextOffset; offset++) {
+      if (retain) {
+        builder.retain(offset);
       } else {
-        builder.remove(at);
+        builder.remove(offset);
       }
     }
     return builder.build();
   }
 
   private List<String> logFiles() throws IOException {
-    return List.copyOf(Logs.files(disk, directory, ".log").keySet());
+    return List.copyOf(Logs.readFiles(disk, directory, ".log").keySet());
   }
 
-  private static List<RecordBatch> batches(PartitionLog log) throws IOException {
+  private static List<RecordBatch> readBatches(PartitionLog log) throws IOException {
     List<RecordBatch> batches = new ArrayList<>();
     long offset = log.startOffset();
     while (offset < log.endOffset()) {
-      ReadResult.Batches read = (ReadResult.Batches) log.read(offset, 1 << 20);
-      for (RecordBatch batch : RecordBatches.in(read.bytes())) {
+      ReadResult.Batches result = (ReadResult.Batches) log.read(offset, 1 << 20);
+      for (RecordBatch batch : RecordBatches.iterate(result.bytes())) {
         assertThat(batch.baseOffset()).isLessThanOrEqualTo(offset);
         batches.add(batch);
         offset = batch.nextOffset();

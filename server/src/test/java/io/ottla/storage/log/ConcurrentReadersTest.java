@@ -7,7 +7,7 @@ import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
-import io.ottla.storage.segment.OpenFiles;
+import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.ReadResult;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,23 +21,26 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Readers beside the writer, a checkpoint thread and a retention that trims under their feet. */
+/** Tests reads that run concurrently with appends, checkpoints, retention and compaction. */
 class ConcurrentReadersTest {
   private static final int RECORDS = 6_000;
 
-  @TempDir private Path temp;
+  @TempDir private Path tempDir;
 
   @Test
-  void readersSeeEveryRecordOnceOrAreToldThatItIsGone() throws Exception {
-    OpenFiles openFiles = new OpenFiles(3);
-    AtomicBoolean written = new AtomicBoolean();
+  void readersSeeEachRecordOnceOrGetOutOfRange() throws Exception {
+    OpenFileCache openFiles = new OpenFileCache(3);
+    AtomicBoolean writerDone = new AtomicBoolean();
     try (PartitionLog log =
             PartitionLog.create(
-                new SystemDisk(), temp.resolve("t-0"), new LogConfig(9_000, 50, 500), openFiles);
-        ExecutorService threads = Executors.newFixedThreadPool(3)) {
+                new SystemDisk(),
+                tempDir.resolve("t-0"),
+                new LogConfig(9_000, 50, 500),
+                openFiles);
+        ExecutorService executor = Executors.newFixedThreadPool(3)) {
       List<Future<Integer>> readers = new ArrayList<>();
       for (int i = 0; i < 2; i++) {
-        readers.add(threads.submit(reader(log, written)));
+        readers.add(executor.submit(tailingReader(log, writerDone)));
       }
 
       for (int i = 0; i < RECORDS; i++) {
@@ -45,17 +48,17 @@ class ConcurrentReadersTest {
         if (i % 300 == 299) {
           log.trimFront(i - 1500);
           LogCapture capture = log.capture();
-          threads
+          executor
               .submit(
                   () -> {
-                    capture.force();
-                    capture.removeDoomed();
+                    capture.flush();
+                    capture.deleteObsoleteFiles();
                     return null;
                   })
               .get();
         }
       }
-      written.set(true);
+      writerDone.set(true);
 
       for (Future<Integer> reader : readers) {
         assertThat(reader.get()).isPositive();
@@ -64,31 +67,35 @@ class ConcurrentReadersTest {
   }
 
   @Test
-  void readersSeeEveryRecordThatStaysWhileSegmentsAreCompacted() throws Exception {
-    OpenFiles openFiles = new OpenFiles(3);
-    AtomicBoolean written = new AtomicBoolean();
+  void readersSeeAllRetainedRecordsDuringCompaction() throws Exception {
+    OpenFileCache openFiles = new OpenFileCache(3);
+    AtomicBoolean writerDone = new AtomicBoolean();
     try (PartitionLog log =
             PartitionLog.create(
-                new SystemDisk(), temp.resolve("t-0"), new LogConfig(9_000, 50, 500), openFiles);
-        ExecutorService threads = Executors.newFixedThreadPool(4)) {
+                new SystemDisk(),
+                tempDir.resolve("t-0"),
+                new LogConfig(9_000, 50, 500),
+                openFiles);
+        ExecutorService executor = Executors.newFixedThreadPool(4)) {
       List<Future<Integer>> readers = new ArrayList<>();
       for (int i = 0; i < 2; i++) {
-        readers.add(threads.submit(rereader(log, written)));
+        readers.add(executor.submit(rescanningReader(log, writerDone)));
       }
-      Future<Integer> searcher = threads.submit(searcher(log, written));
+      Future<Integer> searcher = executor.submit(timestampSearcher(log, writerDone));
 
       for (int i = 0; i < RECORDS; i++) {
         log.append(Logs.batch(i, "v" + i), i / 1000, i);
         if (i % 100 == 99) {
-          int closed = log.segments().size() - 1;
-          int first = Math.max(0, closed - 5);
-          Logs.compact(log, first, closed - first, Compression.NONE, o -> o % 10 == 0);
+          int closedSegments = log.segments().size() - 1;
+          int firstSegment = Math.max(0, closedSegments - 5);
+          Logs.compact(
+              log, firstSegment, closedSegments - firstSegment, Compression.NONE, o -> o % 10 == 0);
           LogCapture capture = log.capture();
-          capture.force();
-          capture.removeDoomed();
+          capture.flush();
+          capture.deleteObsoleteFiles();
         }
       }
-      written.set(true);
+      writerDone.set(true);
 
       for (Future<Integer> reader : readers) {
         assertThat(reader.get()).isPositive();
@@ -97,80 +104,85 @@ class ConcurrentReadersTest {
     }
   }
 
-  /** Reads the log from start to end, again and again: every tenth record is always there. */
-  private static Callable<Integer> rereader(PartitionLog log, AtomicBoolean written) {
+  /**
+   * Scans the entire log repeatedly and verifies that every tenth record, which compaction retains,
+   * is present.
+   */
+  private static Callable<Integer> rescanningReader(PartitionLog log, AtomicBoolean writerDone) {
     return () -> {
-      int rounds = 0;
-      while (!written.get() || rounds == 0) {
-        long next = 0;
-        long expected = 0;
-        while (next < log.endOffset()) {
-          ReadResult.Batches batches = (ReadResult.Batches) log.read(next, 3_000);
-          for (RecordBatch batch : RecordBatches.in(batches.bytes())) {
+      int passes = 0;
+      while (!writerDone.get() || passes == 0) {
+        long nextOffset = 0;
+        long nextRetainedOffset = 0;
+        while (nextOffset < log.endOffset()) {
+          ReadResult.Batches batches = (ReadResult.Batches) log.read(nextOffset, 3_000);
+          for (RecordBatch batch : RecordBatches.iterate(batches.bytes())) {
             for (StoredRecord record : batch.records()) {
-              if (record.offset() >= next) {
+              if (record.offset() >= nextOffset) {
                 assertThat(Logs.text(record.value())).isEqualTo("v" + record.offset());
-                assertThat(record.offset()).isLessThanOrEqualTo(expected);
-                expected = record.offset() / 10 * 10 + 10;
+                assertThat(record.offset()).isLessThanOrEqualTo(nextRetainedOffset);
+                nextRetainedOffset = record.offset() / 10 * 10 + 10;
               }
             }
-            next = batch.nextOffset();
+            nextOffset = batch.nextOffset();
           }
         }
-        rounds++;
+        passes++;
       }
-      return rounds;
+      return passes;
     };
   }
 
-  private static Callable<Integer> searcher(PartitionLog log, AtomicBoolean written) {
+  private static Callable<Integer> timestampSearcher(PartitionLog log, AtomicBoolean writerDone) {
     return () -> {
-      int rounds = 0;
-      while (!written.get() || rounds == 0) {
-        long end = log.endOffset();
-        for (long time = 0; time < end; time += 170) {
-          assertThat(log.times().offsetForTimestamp(time).orElseThrow()).isEqualTo(time);
+      int passes = 0;
+      while (!writerDone.get() || passes == 0) {
+        long endOffset = log.endOffset();
+        for (long timestampMs = 0; timestampMs < endOffset; timestampMs += 170) {
+          assertThat(log.timestamps().offsetForTimestamp(timestampMs).orElseThrow())
+              .isEqualTo(timestampMs);
         }
-        rounds++;
+        passes++;
       }
-      return rounds;
+      return passes;
     };
   }
 
-  private static Callable<Integer> reader(PartitionLog log, AtomicBoolean written) {
+  private static Callable<Integer> tailingReader(PartitionLog log, AtomicBoolean writerDone) {
     return () -> {
-      long next = 0;
-      int seen = 0;
-      while (!written.get() || next < log.endOffset()) {
-        switch (log.read(next, 3_000)) {
-          case ReadResult.OutOfRange gone -> {
-            assertThat(gone.startOffset()).isGreaterThan(next);
-            next = gone.startOffset();
+      long nextOffset = 0;
+      int recordsRead = 0;
+      while (!writerDone.get() || nextOffset < log.endOffset()) {
+        switch (log.read(nextOffset, 3_000)) {
+          case ReadResult.OutOfRange outOfRange -> {
+            assertThat(outOfRange.startOffset()).isGreaterThan(nextOffset);
+            nextOffset = outOfRange.startOffset();
           }
           case ReadResult.Batches batches -> {
-            long expected = next;
-            next = check(batches, next);
-            seen += (int) (next - expected);
-            if (next == expected) {
+            long fetchOffset = nextOffset;
+            nextOffset = verifyRecords(batches, nextOffset);
+            recordsRead += (int) (nextOffset - fetchOffset);
+            if (nextOffset == fetchOffset) {
               Thread.onSpinWait();
             }
           }
         }
       }
-      return seen;
+      return recordsRead;
     };
   }
 
-  private static long check(ReadResult.Batches batches, long from) throws IOException {
-    long next = from;
-    for (RecordBatch batch : RecordBatches.in(batches.bytes())) {
+  private static long verifyRecords(ReadResult.Batches batches, long fromOffset)
+      throws IOException {
+    long nextOffset = fromOffset;
+    for (RecordBatch batch : RecordBatches.iterate(batches.bytes())) {
       for (StoredRecord record : batch.records()) {
-        assertThat(record.offset()).isEqualTo(next);
-        assertThat(Logs.text(record.value())).isEqualTo("v" + next);
-        next++;
+        assertThat(record.offset()).isEqualTo(nextOffset);
+        assertThat(Logs.text(record.value())).isEqualTo("v" + nextOffset);
+        nextOffset++;
       }
     }
-    assertThat(batches.endOffset()).isGreaterThanOrEqualTo(next);
-    return next;
+    assertThat(batches.endOffset()).isGreaterThanOrEqualTo(nextOffset);
+    return nextOffset;
   }
 }

@@ -11,16 +11,16 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.apache.kafka.tools.DumpLogSegments;
 
-/** Kafka's {@code DumpLogSegments}, run in this process. */
+/** Runs Kafka's {@code DumpLogSegments} tool in this process. */
 final class KafkaLogTool {
   private KafkaLogTool() {}
 
   /**
-   * The lines of a dump that find fault. The tool expects every file to begin with offset 0 and
-   * complains about each one that does not; that alone is no fault.
+   * Returns the lines of a dump that report an error. Ignores the spurious offset gap that the tool
+   * reports for every file that does not start at offset 0.
    */
-  static List<String> faults(String printed) {
-    return printed
+  static List<String> errorLines(String output) {
+    return output
         .lines()
         .filter(
             line ->
@@ -33,12 +33,16 @@ final class KafkaLogTool {
         .toList();
   }
 
-  /** What the tool prints about every file of a log's directory with one of these suffixes. */
+  /**
+   * Runs the tool on the files in a log directory that have one of the given suffixes, and returns
+   * its combined stdout and stderr.
+   */
   static String dump(Path directory, List<String> suffixes, String... options) throws Exception {
     String files;
-    try (var list = Files.list(directory)) {
+    try (var paths = Files.list(directory)) {
       files =
-          list.map(Path::toString)
+          paths
+              .map(Path::toString)
               .filter(name -> suffixes.stream().anyMatch(name::endsWith))
               .sorted()
               .collect(Collectors.joining(","));
@@ -47,16 +51,16 @@ final class KafkaLogTool {
     arguments.addAll(Arrays.asList(options));
     PrintStream stdout = System.out;
     PrintStream stderr = System.err;
-    ByteArrayOutputStream printed = new ByteArrayOutputStream();
-    PrintStream both = new PrintStream(printed, true, StandardCharsets.UTF_8);
-    System.setOut(both);
-    System.setErr(both);
+    ByteArrayOutputStream output = new ByteArrayOutputStream();
+    PrintStream capture = new PrintStream(output, true, StandardCharsets.UTF_8);
+    System.setOut(capture);
+    System.setErr(capture);
     try {
       DumpLogSegments.main(arguments.toArray(String[]::new));
     } finally {
       System.setOut(stdout);
       System.setErr(stderr);
     }
-    return printed.toString(StandardCharsets.UTF_8);
+    return output.toString(StandardCharsets.UTF_8);
   }
 }

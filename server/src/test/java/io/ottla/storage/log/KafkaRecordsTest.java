@@ -20,51 +20,51 @@ import org.apache.kafka.common.record.internal.Record;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Kafka's own classes read our batches, and we read theirs. */
+/** Tests that Ottla and the Kafka client library can decode each other's record batches. */
 class KafkaRecordsTest {
   private static final int ROUNDS = 60;
 
   @ParameterizedTest
   @EnumSource(Compression.class)
-  void kafkaDecodesOurBatches(Compression compression) throws Exception {
+  void kafkaDecodesOttlaBatches(Compression compression) throws Exception {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     Random random = new Random(seed);
-    boolean compressed = false;
+    boolean codecUsed = false;
     for (int round = 0; round < ROUNDS; round++) {
-      List<StoredRecord> records = new RandomRecords(random).list(1 + random.nextInt(120));
+      List<StoredRecord> records = new RandomRecords(random).generate(1 + random.nextInt(120));
 
-      ByteBuffer ours = RandomRecords.build(compression, records);
+      ByteBuffer ottlaBytes = RandomRecords.buildBatch(compression, records);
 
-      MutableRecordBatch theirs = onlyBatch(ours.duplicate());
-      theirs.ensureValid();
-      RecordBatch batch = RecordBatch.wrap(ours);
+      MutableRecordBatch kafkaBatch = singleKafkaBatch(ottlaBytes.duplicate());
+      kafkaBatch.ensureValid();
+      RecordBatch batch = RecordBatch.wrap(ottlaBytes);
       batch.verifyChecksum();
-      assertThat(theirs.compressionType().id).isEqualTo((byte) batch.compression().id());
-      assertThat(theirs.maxTimestamp()).isEqualTo(batch.maxTimestampMs());
-      assertThat(theirs.baseOffset()).isZero();
-      assertThat(theirs.lastOffset()).isEqualTo(records.size() - 1L);
-      assertThat(theirs.partitionLeaderEpoch()).isEqualTo(-1);
-      assertThat(theirs.producerId()).isEqualTo(-1);
-      assertThat(theirs.producerEpoch()).isEqualTo((short) -1);
-      assertThat(theirs.baseSequence()).isEqualTo(-1);
-      assertThat(describe(decodedByKafka(theirs)))
+      assertThat(kafkaBatch.compressionType().id).isEqualTo((byte) batch.compression().id());
+      assertThat(kafkaBatch.maxTimestamp()).isEqualTo(batch.maxTimestampMs());
+      assertThat(kafkaBatch.baseOffset()).isZero();
+      assertThat(kafkaBatch.lastOffset()).isEqualTo(records.size() - 1L);
+      assertThat(kafkaBatch.partitionLeaderEpoch()).isEqualTo(-1);
+      assertThat(kafkaBatch.producerId()).isEqualTo(-1);
+      assertThat(kafkaBatch.producerEpoch()).isEqualTo((short) -1);
+      assertThat(kafkaBatch.baseSequence()).isEqualTo(-1);
+      assertThat(describe(decodeWithKafka(kafkaBatch)))
           .as("seed %d round %d", seed, round)
           .isEqualTo(describe(records));
       assertThat(describe(batch.records())).as("seed %d", seed).isEqualTo(describe(records));
-      compressed |= batch.compression() == compression;
+      codecUsed |= batch.compression() == compression;
     }
-    assertThat(compressed).isTrue();
+    assertThat(codecUsed).isTrue();
   }
 
   @ParameterizedTest
   @EnumSource(Compression.class)
-  void weDecodeKafkasBatches(Compression compression) throws Exception {
+  void ottlaDecodesKafkaBatches(Compression compression) throws Exception {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     Random random = new Random(seed);
     for (int round = 0; round < ROUNDS; round++) {
-      List<StoredRecord> records = new RandomRecords(random).list(1 + random.nextInt(120));
+      List<StoredRecord> records = new RandomRecords(random).generate(1 + random.nextInt(120));
 
-      RecordBatch batch = RecordBatch.wrap(builtByKafka(compression, records));
+      RecordBatch batch = RecordBatch.wrap(encodeWithKafka(compression, records));
 
       batch.verifyChecksum();
       assertThat(batch.compression()).isEqualTo(compression);
@@ -77,7 +77,7 @@ class KafkaRecordsTest {
 
   @ParameterizedTest
   @EnumSource(Compression.class)
-  void batchesOfManyBlocksGoBothWays(Compression compression) throws Exception {
+  void multiBlockBatchesAreCompatibleInBothDirections(Compression compression) throws Exception {
     List<StoredRecord> records = new ArrayList<>();
     Random random = new Random(5);
     for (int i = 0; i < 3_000; i++) {
@@ -88,21 +88,22 @@ class KafkaRecordsTest {
       records.add(new StoredRecord(i, 1000 + i, null, ByteBuffer.wrap(value), List.of()));
     }
 
-    ByteBuffer ours = RandomRecords.build(compression, records);
-    ByteBuffer theirs = builtByKafka(compression, records);
+    ByteBuffer ottlaBytes = RandomRecords.buildBatch(compression, records);
+    ByteBuffer kafkaBytes = encodeWithKafka(compression, records);
 
-    assertThat(describe(decodedByKafka(onlyBatch(ours)))).isEqualTo(describe(records));
-    assertThat(describe(RecordBatch.wrap(theirs).records())).isEqualTo(describe(records));
+    assertThat(describe(decodeWithKafka(singleKafkaBatch(ottlaBytes))))
+        .isEqualTo(describe(records));
+    assertThat(describe(RecordBatch.wrap(kafkaBytes).records())).isEqualTo(describe(records));
   }
 
-  private static MutableRecordBatch onlyBatch(ByteBuffer bytes) {
+  private static MutableRecordBatch singleKafkaBatch(ByteBuffer bytes) {
     List<MutableRecordBatch> batches = new ArrayList<>();
     MemoryRecords.readableRecords(bytes).batches().forEach(batches::add);
     assertThat(batches).hasSize(1);
     return batches.getFirst();
   }
 
-  private static List<StoredRecord> decodedByKafka(MutableRecordBatch batch) {
+  private static List<StoredRecord> decodeWithKafka(MutableRecordBatch batch) {
     List<StoredRecord> records = new ArrayList<>();
     for (Record record : batch) {
       List<Header> headers =
@@ -114,7 +115,7 @@ class KafkaRecordsTest {
     return records;
   }
 
-  private static ByteBuffer builtByKafka(Compression compression, List<StoredRecord> records) {
+  private static ByteBuffer encodeWithKafka(Compression compression, List<StoredRecord> records) {
     var type = org.apache.kafka.common.record.internal.CompressionType.forId(compression.id());
     var builder =
         MemoryRecords.builder(
@@ -132,7 +133,7 @@ class KafkaRecordsTest {
     return builder.build().buffer();
   }
 
-  /** Everything about records, comparable. */
+  /** Formats every field of each record as a string, for comparison by value. */
   private static List<String> describe(List<StoredRecord> records) {
     return records.stream()
         .map(

@@ -14,9 +14,10 @@ import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The formats are final: these bytes stand in checkpoints. */
+/** Pins the serialized format, which must not change because it is persisted in checkpoints. */
 class LogCheckpointTest {
-  private static final String EXTENT = "0000000000000003" + "0000000000000014" + "00000001";
+  private static final String OFFSETS_AND_SEGMENT_COUNT =
+      "0000000000000003" + "0000000000000014" + "00000001";
   private static final String SEGMENT =
       ("0000000000000002" + "0000000000000190" + "0000000000000007")
           + ("0000000000000008" + "0000000000000006");
@@ -24,8 +25,8 @@ class LogCheckpointTest {
   private static final List<EpochStart> EPOCH_LIST = List.of(new EpochStart(5, 3));
 
   @Test
-  void theSecondVersionSaysHowOftenASegmentWasCompacted() throws IOException {
-    String hex = "02" + EXTENT + SEGMENT + "00000004" + EPOCHS;
+  void version2IncludesSegmentCompactionCount() throws IOException {
+    String hex = "02" + OFFSETS_AND_SEGMENT_COUNT + SEGMENT + "00000004" + EPOCHS;
     LogCheckpoint checkpoint =
         new LogCheckpoint(3, 20, List.of(new SegmentSummary(2, 4, 400, 7, 8, 6)), EPOCH_LIST);
 
@@ -37,10 +38,10 @@ class LogCheckpointTest {
   }
 
   @Test
-  void anotherVersionIsRefused() {
-    assertThatThrownBy(() -> read("00" + EXTENT + SEGMENT + EPOCHS))
+  void rejectsUnknownVersion() {
+    assertThatThrownBy(() -> read("00" + OFFSETS_AND_SEGMENT_COUNT + SEGMENT + EPOCHS))
         .isInstanceOf(IOException.class);
-    assertThatThrownBy(() -> read("03" + EXTENT + SEGMENT + "00000004" + EPOCHS))
+    assertThatThrownBy(() -> read("03" + OFFSETS_AND_SEGMENT_COUNT + SEGMENT + "00000004" + EPOCHS))
         .isInstanceOf(IOException.class);
   }
 

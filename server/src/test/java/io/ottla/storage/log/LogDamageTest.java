@@ -8,7 +8,7 @@ import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
-import io.ottla.storage.segment.OpenFiles;
+import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.SegmentNames;
 import io.ottla.storage.segment.SegmentSummary;
@@ -24,54 +24,57 @@ import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Damaged files: tails are cut, indexes made anew, and no wrong record is ever served. */
+/**
+ * Tests recovery from corrupt or missing files: torn tails are truncated, indexes are rebuilt, and
+ * a corrupt record is never returned.
+ */
 class LogDamageTest {
   private static final LogConfig CONFIG = new LogConfig(500, 1_000_000, 90);
   private static final int RECORDS = 20;
 
   private final Disk disk = new SimulatedDisk();
-  private final OpenFiles openFiles = new OpenFiles(3);
+  private final OpenFileCache openFiles = new OpenFileCache(3);
   private final Path directory = Path.of("/broker/liked-0");
   private LogCheckpoint checkpoint;
   private List<String> values;
-  private List<OptionalLong> byTime;
+  private List<OptionalLong> expectedOffsetsByTime;
 
   @BeforeEach
-  void fill() throws IOException {
+  void populateLog() throws IOException {
     try (PartitionLog log = PartitionLog.create(disk, directory, CONFIG, openFiles)) {
       for (int i = 0; i < RECORDS; i++) {
         log.append(Logs.batch(10L * i, "value-" + i), 1, i);
       }
       LogCapture capture = log.capture();
-      capture.force();
+      capture.flush();
       checkpoint = capture.checkpoint();
       values = Logs.readAll(log, 1000);
-      byTime = offsetsByTime(log);
+      expectedOffsetsByTime = offsetsByTime(log);
       assertThat(log.segments().size()).isGreaterThan(3);
     }
   }
 
   @Test
-  void aTailOfAnyLengthBehindTheCheckpointIsCut() throws IOException {
+  void recoveryTruncatesAnyTailAfterCheckpoint() throws IOException {
     Random random = new Random(7);
     SegmentSummary active = checkpoint.segments().getLast();
     Path file = logFile(active.baseOffset());
-    byte[] promised = disk.readAll(file);
-    ByteBuffer next = Logs.batch(9, "never checkpointed");
-    for (int length = 0; length <= next.remaining(); length++) {
+    byte[] checkpointed = disk.readAll(file);
+    ByteBuffer nextBatch = Logs.batch(9, "never checkpointed");
+    for (int length = 0; length <= nextBatch.remaining(); length++) {
       byte[] garbage = new byte[length];
       random.nextBytes(garbage);
       byte[] torn = new byte[length];
-      next.get(0, torn);
+      nextBatch.get(0, torn);
       for (byte[] tail : List.of(garbage, torn, new byte[length])) {
-        byte[] longer = Arrays.copyOf(promised, promised.length + length);
-        System.arraycopy(tail, 0, longer, promised.length, length);
-        Logs.overwrite(disk, file, longer);
+        byte[] withTail = Arrays.copyOf(checkpointed, checkpointed.length + length);
+        System.arraycopy(tail, 0, withTail, checkpointed.length, length);
+        Logs.overwrite(disk, file, withTail);
 
         try (PartitionLog log = restore()) {
-          assertThat(disk.readAll(file)).isEqualTo(promised);
+          assertThat(disk.readAll(file)).isEqualTo(checkpointed);
           assertThat(Logs.readAll(log, 500)).isEqualTo(values);
-          assertThat(log.append(next, 1, 9)).isEqualTo(RECORDS);
+          assertThat(log.append(nextBatch, 1, 9)).isEqualTo(RECORDS);
           assertThat(Logs.readAll(log, 500)).hasSize(RECORDS + 1);
         }
       }
@@ -79,8 +82,8 @@ class LogDamageTest {
   }
 
   @Test
-  void missingIndexesAreMadeAnewTheSame() throws IOException {
-    var before = Logs.files(disk, directory, "index");
+  void rebuildsMissingIndexesIdentically() throws IOException {
+    var originalIndexes = Logs.readFiles(disk, directory, "index");
     for (Path path : disk.list(directory)) {
       if (path.toString().endsWith("index")) {
         disk.delete(path);
@@ -89,91 +92,97 @@ class LogDamageTest {
 
     try (PartitionLog log = restore()) {
       assertThat(Logs.readAll(log, 500)).isEqualTo(values);
-      log.capture().force();
-      assertThat(Logs.files(disk, directory, "index")).isEqualTo(before);
+      log.capture().flush();
+      assertThat(Logs.readFiles(disk, directory, "index")).isEqualTo(originalIndexes);
     }
   }
 
   @Test
-  void anyFlippedBitOfAnIndexIsHarmless() throws IOException {
+  void toleratesAnyBitFlipInIndex() throws IOException {
     for (Path path : disk.list(directory)) {
       if (!path.toString().endsWith("index")) {
         continue;
       }
-      byte[] whole = disk.readAll(path);
-      for (int bit = 0; bit < whole.length * 8; bit++) {
-        Logs.overwrite(disk, path, flipped(whole, bit));
+      byte[] intact = disk.readAll(path);
+      for (int bit = 0; bit < intact.length * 8; bit++) {
+        Logs.overwrite(disk, path, flipBit(intact, bit));
 
         try (PartitionLog log = restore()) {
           for (int offset = 0; offset < RECORDS; offset++) {
-            assertServed(log, offset);
+            assertReadable(log, offset);
           }
-          assertThat(offsetsByTime(log)).as("%s bit %d", path, bit).isEqualTo(byTime);
+          assertThat(offsetsByTime(log))
+              .as("%s bit %d", path, bit)
+              .isEqualTo(expectedOffsetsByTime);
         }
       }
-      Logs.overwrite(disk, path, whole);
+      Logs.overwrite(disk, path, intact);
     }
   }
 
   @Test
-  void anIndexCutAnywhereIsHarmless() throws IOException {
+  void toleratesIndexTruncatedAtAnyPosition() throws IOException {
     for (Path path : disk.list(directory)) {
       if (!path.toString().endsWith("index")) {
         continue;
       }
-      byte[] whole = disk.readAll(path);
-      for (int length = 0; length < whole.length; length++) {
-        Logs.overwrite(disk, path, Arrays.copyOf(whole, length));
+      byte[] intact = disk.readAll(path);
+      for (int length = 0; length < intact.length; length++) {
+        Logs.overwrite(disk, path, Arrays.copyOf(intact, length));
 
         try (PartitionLog log = restore()) {
           assertThat(Logs.readAll(log, 200)).isEqualTo(values);
-          assertThat(offsetsByTime(log)).isEqualTo(byTime);
+          assertThat(offsetsByTime(log)).isEqualTo(expectedOffsetsByTime);
         }
       }
-      Logs.overwrite(disk, path, whole);
+      Logs.overwrite(disk, path, intact);
     }
   }
 
   @Test
-  void noFlippedBitOfASegmentIsEverServed() throws IOException {
-    for (long base :
+  void detectsAnyBitFlipInSegment() throws IOException {
+    for (long baseOffset :
         new long[] {
           0, checkpoint.segments().get(1).baseOffset(), checkpoint.segments().getLast().baseOffset()
         }) {
-      Path path = logFile(base);
-      byte[] whole = disk.readAll(path);
-      // Steps of seven reach each byte, and each place in a byte.
-      for (int bit = 0; bit < whole.length * 8; bit += Effort.of(7, 1)) {
-        Logs.overwrite(disk, path, flipped(whole, bit));
-        int refused = 0;
+      Path path = logFile(baseOffset);
+      byte[] intact = disk.readAll(path);
+      // A stride of 7 bits covers every byte and every bit position.
+      for (int bit = 0; bit < intact.length * 8; bit += Effort.of(7, 1)) {
+        Logs.overwrite(disk, path, flipBit(intact, bit));
+        int failedReads = 0;
         try (PartitionLog log = restore()) {
           for (int offset = 0; offset < RECORDS; offset++) {
-            refused += servedOrRefused(log, offset, path) ? 0 : 1;
+            failedReads += isReadable(log, offset, path) ? 0 : 1;
           }
         }
-        assertThat(refused).as("%s bit %d", path, bit).isPositive();
+        assertThat(failedReads).as("%s bit %d", path, bit).isPositive();
       }
-      Logs.overwrite(disk, path, whole);
+      Logs.overwrite(disk, path, intact);
     }
   }
 
   @Test
-  void damageInOneBatchLeavesTheOthersReadable() throws IOException {
+  void corruptBatchLeavesOtherBatchesReadable() throws IOException {
     Path path = logFile(0);
-    byte[] whole = disk.readAll(path);
+    byte[] intact = disk.readAll(path);
     int batchBytes = Logs.batch(0, "value-0").remaining();
-    Logs.overwrite(disk, path, flipped(whole, (3 * batchBytes + batchBytes - 2) * 8));
+    Logs.overwrite(disk, path, flipBit(intact, (3 * batchBytes + batchBytes - 2) * 8));
 
     try (PartitionLog log = restore()) {
       for (int offset = 0; offset < RECORDS; offset++) {
-        assertThat(servedOrRefused(log, offset, path)).isEqualTo(offset != 3);
+        assertThat(isReadable(log, offset, path)).isEqualTo(offset != 3);
       }
     }
   }
 
-  private boolean servedOrRefused(PartitionLog log, int offset, Path file) throws IOException {
+  /**
+   * Returns true if a read returns the expected records, and false if it reports corruption at this
+   * file and offset. Any other outcome fails the test.
+   */
+  private boolean isReadable(PartitionLog log, int offset, Path file) throws IOException {
     try {
-      assertServed(log, offset);
+      assertReadable(log, offset);
       return true;
     } catch (CorruptBatchException e) {
       assertThat(e)
@@ -183,30 +192,30 @@ class LogDamageTest {
     }
   }
 
-  private void assertServed(PartitionLog log, int offset) throws IOException {
+  private void assertReadable(PartitionLog log, int offset) throws IOException {
     var batches = (ReadResult.Batches) log.read(offset, 100);
-    List<String> served = new ArrayList<>();
-    for (RecordBatch batch : RecordBatches.in(batches.bytes())) {
+    List<String> actual = new ArrayList<>();
+    for (RecordBatch batch : RecordBatches.iterate(batches.bytes())) {
       assertThat(batch.leaderEpoch()).isEqualTo(1);
       for (StoredRecord record : batch.records()) {
-        served.add(record.offset() + "=" + Logs.text(record.value()));
+        actual.add(record.offset() + "=" + Logs.text(record.value()));
       }
     }
-    assertThat(served).isEqualTo(values.subList(offset, offset + served.size())).isNotEmpty();
+    assertThat(actual).isEqualTo(values.subList(offset, offset + actual.size())).isNotEmpty();
   }
 
   private static List<OptionalLong> offsetsByTime(PartitionLog log) throws IOException {
     List<OptionalLong> offsets = new ArrayList<>();
     for (int time = 0; time <= 10 * RECORDS; time += 5) {
-      offsets.add(log.times().offsetForTimestamp(time));
+      offsets.add(log.timestamps().offsetForTimestamp(time));
     }
     return offsets;
   }
 
-  private static byte[] flipped(byte[] whole, int bit) {
-    byte[] damaged = whole.clone();
-    damaged[bit / 8] ^= (byte) (1 << (bit % 8));
-    return damaged;
+  private static byte[] flipBit(byte[] intact, int bit) {
+    byte[] corrupted = intact.clone();
+    corrupted[bit / 8] ^= (byte) (1 << (bit % 8));
+    return corrupted;
   }
 
   private PartitionLog restore() throws IOException {
@@ -214,6 +223,6 @@ class LogDamageTest {
   }
 
   private Path logFile(long baseOffset) {
-    return directory.resolve(SegmentNames.stem(baseOffset, 0) + SegmentNames.LOG);
+    return directory.resolve(SegmentNames.stem(baseOffset, 0) + SegmentNames.LOG_SUFFIX);
   }
 }

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
-import io.ottla.storage.segment.OpenFiles;
+import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.ReadTarget;
-import io.ottla.storage.segment.TimedOffset;
+import io.ottla.storage.segment.TimestampAndOffset;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -24,48 +24,48 @@ class LogReaderTest {
   @TempDir private Path directory;
 
   @Test
-  void batchesAreReadIntoTheGivenMemory() throws IOException {
-    try (PartitionLog log = create()) {
+  void readsBatchesIntoProvidedBuffer() throws IOException {
+    try (PartitionLog log = createLog()) {
       for (int i = 0; i < 50; i++) {
         log.append(Logs.batch(i, "value " + i), 1, 1);
       }
-      ByteBuffer memory = ByteBuffer.allocateDirect(100_000);
+      ByteBuffer buffer = ByteBuffer.allocateDirect(100_000);
 
-      ReadResult read = log.reader().read(33, 500, bytes -> memory.slice(70, bytes));
+      ReadResult result = log.reader().read(33, 500, bytes -> buffer.slice(70, bytes));
 
       ReadResult expected = log.read(33, 500);
-      assertThat(read).isEqualTo(expected);
-      assertThat(((ReadResult.Batches) read).bytes().isDirect()).isTrue();
+      assertThat(result).isEqualTo(expected);
+      assertThat(((ReadResult.Batches) result).bytes().isDirect()).isTrue();
     }
   }
 
   @Test
-  void aTargetThatIsTooSmallIsToldTheSize() throws IOException {
-    try (PartitionLog log = create()) {
+  void reportsRequiredSizeWhenTargetIsTooSmall() throws IOException {
+    try (PartitionLog log = createLog()) {
       log.append(Logs.batch(1, "a".repeat(50_000)), 1, 1);
-      List<Integer> asked = new ArrayList<>();
-      ReadTarget small =
+      List<Integer> requestedSizes = new ArrayList<>();
+      ReadTarget smallTarget =
           bytes -> {
-            asked.add(bytes);
+            requestedSizes.add(bytes);
             if (bytes > 20_000) {
               throw new ReadTarget.TargetFullException(bytes);
             }
             return ByteBuffer.allocate(bytes);
           };
 
-      assertThatThrownBy(() -> log.reader().read(0, 1, small))
+      assertThatThrownBy(() -> log.reader().read(0, 1, smallTarget))
           .isInstanceOfSatisfying(
               ReadTarget.TargetFullException.class,
-              full ->
-                  assertThat(full.wantedBytes())
+              e ->
+                  assertThat(e.requiredBytes())
                       .isEqualTo((int) log.sizeBytes())
-                      .isEqualTo(asked.getLast()));
+                      .isEqualTo(requestedSizes.getLast()));
     }
   }
 
   @Test
-  void theSizeFromAnOffsetIsKnownWithoutReading() throws IOException {
-    try (PartitionLog log = create()) {
+  void estimatesSizeFromOffset() throws IOException {
+    try (PartitionLog log = createLog()) {
       int batchBytes = Logs.batch(1, "0123456789").remaining();
       for (int i = 0; i < 300; i++) {
         log.append(Logs.batch(i, "0123456789"), 1, 1);
@@ -84,43 +84,44 @@ class LogReaderTest {
   }
 
   @Test
-  void theLargestTimeIsThatOfTheRecordsThatAreLeft() throws IOException {
+  void maxTimestampIgnoresTrimmedRecords() throws IOException {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     Random random = new Random(seed);
-    try (PartitionLog log = create()) {
-      assertThat(log.times().latest()).isEmpty();
-      List<Long> times = new ArrayList<>();
-      while (times.size() < 200) {
+    try (PartitionLog log = createLog()) {
+      assertThat(log.timestamps().findMaxTimestamp()).isEmpty();
+      List<Long> timestamps = new ArrayList<>();
+      while (timestamps.size() < 200) {
         RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE);
         for (int i = random.nextInt(5); i >= 0; i--) {
-          times.add((long) random.nextInt(1_000));
-          builder.append(times.getLast(), null, null, List.of());
+          timestamps.add((long) random.nextInt(1_000));
+          builder.append(timestamps.getLast(), null, null, List.of());
         }
         log.append(builder.build(), 1, 1);
       }
 
-      for (int start = 0; start < times.size(); start++) {
-        log.trimFront(start);
-        assertThat(log.times().latest())
-            .as("seed %d start %d", seed, start)
-            .isEqualTo(latest(times, start));
+      for (int startOffset = 0; startOffset < timestamps.size(); startOffset++) {
+        log.trimFront(startOffset);
+        assertThat(log.timestamps().findMaxTimestamp())
+            .as("seed %d start %d", seed, startOffset)
+            .isEqualTo(expectedMaxTimestamp(timestamps, startOffset));
       }
     }
   }
 
-  private static Optional<TimedOffset> latest(List<Long> times, int start) {
-    int best = start;
-    for (int i = start; i < times.size(); i++) {
-      best = times.get(i) > times.get(best) ? i : best;
+  private static Optional<TimestampAndOffset> expectedMaxTimestamp(
+      List<Long> timestamps, int startOffset) {
+    int maxIndex = startOffset;
+    for (int i = startOffset; i < timestamps.size(); i++) {
+      maxIndex = timestamps.get(i) > timestamps.get(maxIndex) ? i : maxIndex;
     }
-    return Optional.of(new TimedOffset(best, times.get(best)));
+    return Optional.of(new TimestampAndOffset(maxIndex, timestamps.get(maxIndex)));
   }
 
-  private PartitionLog create() throws IOException {
+  private PartitionLog createLog() throws IOException {
     return PartitionLog.create(
         new SystemDisk(),
         directory.resolve("p-0"),
         new LogConfig(2_000, 1_000, 100),
-        new OpenFiles(3));
+        new OpenFileCache(3));
   }
 }

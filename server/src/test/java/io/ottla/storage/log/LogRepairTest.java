@@ -6,14 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
 import io.ottla.platform.disk.SimulatedDisk;
-import io.ottla.storage.log.LogRepair.ScrubPoint;
-import io.ottla.storage.log.LogRepair.Scrubbed;
+import io.ottla.storage.log.LogRepair.ScrubCursor;
+import io.ottla.storage.log.LogRepair.ScrubResult;
 import io.ottla.storage.record.BatchFormat;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.segment.BatchPosition;
-import io.ottla.storage.segment.OpenFiles;
+import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.SegmentNames;
 import java.io.IOException;
@@ -37,106 +37,109 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Two replicas of a log: what rots in one is put right from the other, and nothing else changes.
+ * Tests that corruption in one replica of a log is repaired from another replica, without changing
+ * any other data.
  */
 class LogRepairTest {
   private static final LogConfig CONFIG = new LogConfig(1_200, 1_000_000, 200);
   private static final int RECORDS = 60;
 
   private final Disk disk = new SimulatedDisk();
-  private final OpenFiles openFiles = new OpenFiles(3);
-  private final Path mine = Path.of("/broker-1/liked-0");
-  private final Path theirs = Path.of("/broker-2/liked-0");
+  private final OpenFileCache openFiles = new OpenFileCache(3);
+  private final Path localDir = Path.of("/broker-1/liked-0");
+  private final Path peerDir = Path.of("/broker-2/liked-0");
   private PartitionLog log;
-  private PartitionLog other;
+  private PartitionLog peerLog;
   private List<String> values;
-  private TreeMap<String, ByteBuffer> files;
+  private TreeMap<String, ByteBuffer> intactFiles;
 
   @BeforeEach
-  void fill() throws IOException {
-    log = PartitionLog.create(disk, mine, CONFIG, openFiles);
-    other = PartitionLog.create(disk, theirs, CONFIG, openFiles);
-    for (PartitionLog each : List.of(log, other)) {
+  void populateLogs() throws IOException {
+    log = PartitionLog.create(disk, localDir, CONFIG, openFiles);
+    peerLog = PartitionLog.create(disk, peerDir, CONFIG, openFiles);
+    for (PartitionLog replica : List.of(log, peerLog)) {
       for (int i = 0; i < RECORDS; i++) {
         int epoch = 1 + i / 25;
-        each.append(Logs.batch(10L * i, "value-" + i, "twice-" + i), epoch, i);
+        replica.append(Logs.batch(10L * i, "value-" + i, "twice-" + i), epoch, i);
       }
-      each.capture().force();
+      replica.capture().flush();
     }
     values = Logs.readAll(log, 1000);
-    files = new TreeMap<>(Logs.files(disk, mine, ".log"));
-    assertThat(Logs.files(disk, theirs, ".log")).isEqualTo(files);
-    assertThat(files).hasSizeGreaterThan(3);
+    intactFiles = new TreeMap<>(Logs.readFiles(disk, localDir, ".log"));
+    assertThat(Logs.readFiles(disk, peerDir, ".log")).isEqualTo(intactFiles);
+    assertThat(intactFiles).hasSizeGreaterThan(3);
   }
 
   @AfterEach
   void close() throws IOException {
     log.close();
-    other.close();
+    peerLog.close();
   }
 
   @Test
-  void aReadRepairsWhatItMeets() throws IOException {
+  void readRepairsCorruptionItEncounters() throws IOException {
     Random random = new Random(11);
-    log.repair().copyFrom(copiesOf(other));
+    log.repair().setSource(repairSource(peerLog));
     for (int round = 0; round < 300; round++) {
-      String name = damage(random, mine, round % 5);
+      String name = corruptRandomSegment(random, localDir, round % 5);
       reopen();
 
       assertThat(Logs.readAll(log, 1 + random.nextInt(1_500)))
           .as("round %d", round)
           .isEqualTo(values);
-      assertThat(Logs.files(disk, mine, ".log").get(name)).isEqualTo(files.get(name));
+      assertThat(Logs.readFiles(disk, localDir, ".log").get(name)).isEqualTo(intactFiles.get(name));
     }
-    assertThat(log.repair().knownDamage()).isEmpty();
+    assertThat(log.repair().knownCorruptRanges()).isEmpty();
   }
 
   @Test
-  void aScrubRepairsAllThereIsAndOnlyThat() throws IOException {
+  void scrubRepairsAllCorruptionAndChangesNothingElse() throws IOException {
     Random random = new Random(12);
-    log.repair().copyFrom(copiesOf(other));
+    log.repair().setSource(repairSource(peerLog));
     for (int round = 0; round < 200; round++) {
-      damage(random, mine, round % 5);
-      damage(random, mine, (round + 2) % 5);
+      corruptRandomSegment(random, localDir, round % 5);
+      corruptRandomSegment(random, localDir, (round + 2) % 5);
       reopen();
 
-      Scrubbed scrubbed = scrubAll(log, 700);
+      ScrubResult result = scrubAll(log, 700);
 
-      assertThat(scrubbed.damaged()).as("round %d", round).isEqualTo(scrubbed.repaired());
-      assertThat(Logs.files(disk, mine, ".log")).as("round %d", round).isEqualTo(files);
+      assertThat(result.corruptCount()).as("round %d", round).isEqualTo(result.repairedCount());
+      assertThat(Logs.readFiles(disk, localDir, ".log"))
+          .as("round %d", round)
+          .isEqualTo(intactFiles);
     }
   }
 
   @Test
-  void twoReplicasRepairEachOther() throws IOException {
+  void replicasRepairEachOtherConcurrently() throws IOException {
     Random random = new Random(13);
-    log.repair().copyFrom(copiesOf(other));
-    other.repair().copyFrom(copiesOf(log));
-    byte[] first = bytes(mine, 0);
-    byte[] second = bytes(theirs, 1);
-    random.nextBytes(first);
-    random.nextBytes(second);
-    write(mine, 0, first);
-    write(theirs, 1, second);
+    log.repair().setSource(repairSource(peerLog));
+    peerLog.repair().setSource(repairSource(log));
+    byte[] localGarbage = readSegment(localDir, 0);
+    byte[] peerGarbage = readSegment(peerDir, 1);
+    random.nextBytes(localGarbage);
+    random.nextBytes(peerGarbage);
+    writeSegment(localDir, 0, localGarbage);
+    writeSegment(peerDir, 1, peerGarbage);
 
-    Thread one = Thread.startVirtualThread(() -> scrub(log));
-    Thread two = Thread.startVirtualThread(() -> scrub(other));
-    join(one);
-    join(two);
+    Thread localScrubber = Thread.startVirtualThread(() -> scrub(log));
+    Thread peerScrubber = Thread.startVirtualThread(() -> scrub(peerLog));
+    join(localScrubber);
+    join(peerScrubber);
 
-    assertThat(Logs.files(disk, mine, ".log")).isEqualTo(files);
-    assertThat(Logs.files(disk, theirs, ".log")).isEqualTo(files);
+    assertThat(Logs.readFiles(disk, localDir, ".log")).isEqualTo(intactFiles);
+    assertThat(Logs.readFiles(disk, peerDir, ".log")).isEqualTo(intactFiles);
   }
 
   @Test
-  void damageThatBothHaveShutsNothingElseAway() throws IOException {
-    log.repair().copyFrom(copiesOf(other));
+  void batchCorruptOnBothReplicasLeavesOthersReadable() throws IOException {
+    log.repair().setSource(repairSource(peerLog));
     int batchBytes = Logs.batch(0, "value-0", "twice-0").remaining();
     for (int bit = 0; bit < 8 * batchBytes; bit += 3) {
-      for (Path each : List.of(mine, theirs)) {
-        byte[] whole = bytes(each, 0);
-        whole[2 * batchBytes + bit / 8] ^= (byte) (1 << bit % 8);
-        write(each, 0, whole);
+      for (Path directory : List.of(localDir, peerDir)) {
+        byte[] segmentBytes = readSegment(directory, 0);
+        segmentBytes[2 * batchBytes + bit / 8] ^= (byte) (1 << bit % 8);
+        writeSegment(directory, 0, segmentBytes);
       }
       reopen();
 
@@ -149,117 +152,119 @@ class LogRepairTest {
           assertThat(log.read(offset, 1)).isInstanceOf(ReadResult.Batches.class);
         }
       }
-      assertThat(log.repair().knownDamage()).hasSize(1);
-      restoreFiles();
+      assertThat(log.repair().knownCorruptRanges()).hasSize(1);
+      restoreFirstSegments();
     }
   }
 
   @Test
-  void aCopyThatIsNotTheBatchIsRefused() throws IOException {
-    byte[] whole = bytes(mine, 0);
-    byte[] damaged = whole.clone();
-    damaged[70] ^= 1;
-    write(mine, 0, damaged);
-    ByteBuffer foreign = Logs.batch(0, "other-0", "wrong-0");
-    foreign.putLong(BatchFormat.BASE_OFFSET, 0).putInt(BatchFormat.LEADER_EPOCH, 7);
-    log.repair().copyFrom((_, isRight) -> Optional.of(foreign).filter(isRight));
+  void rejectsMismatchedReplacementBatch() throws IOException {
+    byte[] intact = readSegment(localDir, 0);
+    byte[] corrupted = intact.clone();
+    corrupted[70] ^= 1;
+    writeSegment(localDir, 0, corrupted);
+    ByteBuffer wrongBatch = Logs.batch(0, "other-0", "wrong-0");
+    wrongBatch.putLong(BatchFormat.BASE_OFFSET, 0).putInt(BatchFormat.LEADER_EPOCH, 7);
+    log.repair().setSource((_, validator) -> Optional.of(wrongBatch).filter(validator));
 
     assertThatThrownBy(() -> log.read(0, 1)).isInstanceOf(CorruptBatchException.class);
-    assertThat(bytes(mine, 0)).isEqualTo(damaged);
+    assertThat(readSegment(localDir, 0)).isEqualTo(corrupted);
   }
 
   @Test
-  void aCompactionMeetsDamageAndRepairsIt() throws IOException {
-    log.repair().copyFrom(copiesOf(other));
-    damage(new Random(14), mine, 3);
-    byte[] flipped = bytes(mine, 0);
-    flipped[100] ^= 1;
-    write(mine, 0, flipped);
+  void compactionRepairsCorruptionItEncounters() throws IOException {
+    log.repair().setSource(repairSource(peerLog));
+    corruptRandomSegment(new Random(14), localDir, 3);
+    byte[] corrupted = readSegment(localDir, 0);
+    corrupted[100] ^= 1;
+    writeSegment(localDir, 0, corrupted);
     reopen();
 
-    for (PartitionLog each : List.of(log, other)) {
-      assertThat(Logs.compact(each, 0, 2, Compression.NONE, offset -> offset % 3 == 0)).isTrue();
-      each.capture().force();
+    for (PartitionLog replica : List.of(log, peerLog)) {
+      assertThat(Logs.compact(replica, 0, 2, Compression.NONE, offset -> offset % 3 == 0)).isTrue();
+      replica.capture().flush();
     }
 
-    String compacted = SegmentNames.stem(0, 1) + SegmentNames.LOG;
-    assertThat(Logs.files(disk, mine, ".log").get(compacted))
-        .isEqualTo(Logs.files(disk, theirs, ".log").get(compacted));
+    String compacted = SegmentNames.stem(0, 1) + SegmentNames.LOG_SUFFIX;
+    assertThat(Logs.readFiles(disk, localDir, ".log").get(compacted))
+        .isEqualTo(Logs.readFiles(disk, peerDir, ".log").get(compacted));
   }
 
   @Test
-  void aRepairThatIsNotForcedFailsTheNextCheckpoint() throws IOException {
-    byte[] flipped = bytes(mine, 0);
-    flipped[80] ^= 1;
-    write(mine, 0, flipped);
+  void fsyncFailureDuringRepairFailsNextCheckpoint() throws IOException {
+    byte[] corrupted = readSegment(localDir, 0);
+    corrupted[80] ^= 1;
+    writeSegment(localDir, 0, corrupted);
     AtomicBoolean failing = new AtomicBoolean();
     LogCheckpoint checkpoint = log.capture().checkpoint();
     log.close();
-    log = PartitionLog.restore(forcesFail(disk, failing), mine, CONFIG, openFiles, checkpoint);
-    log.repair().copyFrom(copiesOf(other));
-    log.capture().force();
+    log =
+        PartitionLog.restore(
+            withFailingFsync(disk, failing), localDir, CONFIG, openFiles, checkpoint);
+    log.repair().setSource(repairSource(peerLog));
+    log.capture().flush();
     failing.set(true);
 
-    assertThatThrownBy(() -> log.read(0, 1_000)).hasMessageContaining("no force");
+    assertThatThrownBy(() -> log.read(0, 1_000)).hasMessageContaining("injected fsync failure");
     failing.set(false);
     var capture = log.capture();
-    assertThatThrownBy(capture::force).hasMessageContaining("an earlier write failed");
+    assertThatThrownBy(capture::flush).hasMessageContaining("an earlier write failed");
   }
 
   @Test
-  void aRottenLengthTakesNoMemory() throws IOException {
-    LogConfig large = new LogConfig(100 << 20, 1_000_000, 4096);
+  void corruptLengthDoesNotCauseLargeAllocation() throws IOException {
+    LogConfig largeSegments = new LogConfig(100 << 20, 1_000_000, 4096);
     Path directory = Path.of("/broker-1/large-0");
-    try (PartitionLog big = PartitionLog.create(disk, directory, large, openFiles)) {
+    try (PartitionLog largeLog = PartitionLog.create(disk, directory, largeSegments, openFiles)) {
       for (int i = 0; i < 20; i++) {
-        big.append(Logs.batch(i, "x".repeat(1 << 20)), 1, i);
+        largeLog.append(Logs.batch(i, "x".repeat(1 << 20)), 1, i);
       }
-      Path file = directory.resolve(SegmentNames.stem(0, 0) + SegmentNames.LOG);
-      try (var open = disk.open(file, Disk.OpenMode.READ_WRITE)) {
-        open.write(ByteBuffer.wrap(new byte[] {1}), BatchFormat.LENGTH);
+      Path file = directory.resolve(SegmentNames.stem(0, 0) + SegmentNames.LOG_SUFFIX);
+      try (var segmentFile = disk.open(file, Disk.OpenMode.READ_WRITE)) {
+        segmentFile.write(ByteBuffer.wrap(new byte[] {1}), BatchFormat.LENGTH);
       }
-      var threads = (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
+      var threadBean = (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
 
-      long before = threads.getCurrentThreadAllocatedBytes();
-      assertThatThrownBy(() -> big.read(0, 1024)).isInstanceOf(CorruptBatchException.class);
-      long taken = threads.getCurrentThreadAllocatedBytes() - before;
+      long before = threadBean.getCurrentThreadAllocatedBytes();
+      assertThatThrownBy(() -> largeLog.read(0, 1024)).isInstanceOf(CorruptBatchException.class);
+      long allocatedBytes = threadBean.getCurrentThreadAllocatedBytes() - before;
 
-      assertThat(taken).isLessThan(8L << 20);
-      assertThat(big.read(1, 1024)).isInstanceOf(ReadResult.Batches.class);
+      assertThat(allocatedBytes).isLessThan(8L << 20);
+      assertThat(largeLog.read(1, 1024)).isInstanceOf(ReadResult.Batches.class);
     }
   }
 
   @Test
-  void bytesOfABatchInARecordAreNotTakenForOne() throws IOException {
+  void ignoresBatchEmbeddedInRecordValue() throws IOException {
     Path directory = Path.of("/broker-1/forged-0");
-    try (PartitionLog forged = PartitionLog.create(disk, directory, CONFIG, openFiles)) {
+    try (PartitionLog forgedLog = PartitionLog.create(disk, directory, CONFIG, openFiles)) {
       ByteBuffer inner = Logs.batch(1, "forged");
       inner.putLong(BatchFormat.BASE_OFFSET, 1).putInt(BatchFormat.LEADER_EPOCH, 1);
       RecordBatchBuilder outer = new RecordBatchBuilder(Compression.NONE);
       outer.append(1, null, inner, List.of());
       outer.append(1, null, ByteBuffer.allocate(100), List.of());
       outer.append(1, null, ByteBuffer.allocate(100), List.of());
-      forged.append(outer.build(), 1, 1);
-      forged.append(Logs.batch(2, "honest"), 1, 2);
-      Path file = directory.resolve(SegmentNames.stem(0, 0) + SegmentNames.LOG);
+      forgedLog.append(outer.build(), 1, 1);
+      forgedLog.append(Logs.batch(2, "honest"), 1, 2);
+      Path file = directory.resolve(SegmentNames.stem(0, 0) + SegmentNames.LOG_SUFFIX);
       byte[] bytes = disk.readAll(file);
       bytes[BatchFormat.LENGTH] ^= 1;
       Logs.overwrite(disk, file, bytes);
-      LogCheckpoint checkpoint = forged.capture().checkpoint();
+      LogCheckpoint checkpoint = forgedLog.capture().checkpoint();
       try (PartitionLog restored =
-          PartitionLog.restore(disk, directory, CONFIG, new OpenFiles(3), checkpoint)) {
+          PartitionLog.restore(disk, directory, CONFIG, new OpenFileCache(3), checkpoint)) {
         assertThatThrownBy(() -> restored.read(1, 1)).isInstanceOf(CorruptBatchException.class);
         assertThat(restored.read(3, 1)).isInstanceOf(ReadResult.Batches.class);
       }
     }
   }
 
-  private BatchCopies copiesOf(PartitionLog holder) {
-    return new BatchCopies() {
+  private RepairSource repairSource(PartitionLog replica) {
+    return new RepairSource() {
       @Override
-      public Optional<ByteBuffer> find(BatchPosition place, Predicate<ByteBuffer> isRight) {
+      public Optional<ByteBuffer> find(BatchPosition position, Predicate<ByteBuffer> validator) {
         try {
-          return holder.repair().batchAt(place).filter(isRight);
+          return replica.repair().batchAt(position).filter(validator);
         } catch (IOException e) {
           throw new UncheckedIOException(e);
         }
@@ -267,16 +272,16 @@ class LogRepairTest {
     };
   }
 
-  /** Damages a segment in one of five ways; returns its name. */
-  private String damage(Random random, Path directory, int kind) throws IOException {
-    List<String> names = List.copyOf(files.keySet());
+  /** Corrupts a random segment in one of five ways and returns its file name. */
+  private String corruptRandomSegment(Random random, Path directory, int kind) throws IOException {
+    List<String> names = List.copyOf(intactFiles.keySet());
     String name = names.get(random.nextInt(names.size()));
     byte[] bytes = disk.readAll(directory.resolve(name));
-    int at = random.nextInt(bytes.length);
+    int position = random.nextInt(bytes.length);
     switch (kind) {
-      case 0 -> bytes[at] ^= (byte) (1 << random.nextInt(8));
-      case 1 -> Arrays.fill(bytes, at, Math.min(bytes.length, at + 300), (byte) 0);
-      case 2 -> bytes = Arrays.copyOf(bytes, at);
+      case 0 -> bytes[position] ^= (byte) (1 << random.nextInt(8));
+      case 1 -> Arrays.fill(bytes, position, Math.min(bytes.length, position + 300), (byte) 0);
+      case 2 -> bytes = Arrays.copyOf(bytes, position);
       case 3 -> Arrays.fill(bytes, 0, BatchFormat.HEADER_BYTES, (byte) random.nextInt());
       default -> random.nextBytes(bytes);
     }
@@ -284,38 +289,39 @@ class LogRepairTest {
     return name;
   }
 
-  /** That disk, whose files are not forced while it fails. */
-  private static Disk forcesFail(Disk disk, AtomicBoolean failing) {
-    return wrapped(
+  /** Wraps a disk so that every file fsync throws while {@code failing} is set. */
+  private static Disk withFailingFsync(Disk disk, AtomicBoolean failing) {
+    return proxy(
         Disk.class,
         disk,
-        result -> result instanceof DiskFile file ? forcesFail(file, failing) : result);
+        result -> result instanceof DiskFile file ? withFailingFsync(file, failing) : result);
   }
 
-  private static DiskFile forcesFail(DiskFile file, AtomicBoolean failing) {
+  private static DiskFile withFailingFsync(DiskFile file, AtomicBoolean failing) {
     return (DiskFile)
         Proxy.newProxyInstance(
             DiskFile.class.getClassLoader(),
             new Class<?>[] {DiskFile.class},
             (_, method, arguments) -> {
               if (failing.get() && method.getName().equals("force")) {
-                throw new IOException("no force");
+                throw new IOException("injected fsync failure");
               }
-              return call(file, method, arguments);
+              return invoke(file, method, arguments);
             });
   }
 
-  private static <T> T wrapped(Class<T> type, T real, UnaryOperator<Object> results) {
+  private static <T> T proxy(Class<T> type, T delegate, UnaryOperator<Object> resultMapper) {
     return type.cast(
         Proxy.newProxyInstance(
             type.getClassLoader(),
             new Class<?>[] {type},
-            (_, method, arguments) -> results.apply(call(real, method, arguments))));
+            (_, method, arguments) -> resultMapper.apply(invoke(delegate, method, arguments))));
   }
 
-  private static Object call(Object real, Method method, Object[] arguments) throws Throwable {
+  private static Object invoke(Object delegate, Method method, Object[] arguments)
+      throws Throwable {
     try {
-      return method.invoke(real, arguments);
+      return method.invoke(delegate, arguments);
     } catch (InvocationTargetException e) {
       throw e.getCause();
     }
@@ -324,21 +330,21 @@ class LogRepairTest {
   private void reopen() throws IOException {
     LogCheckpoint checkpoint = log.capture().checkpoint();
     log.close();
-    log = PartitionLog.restore(disk, mine, CONFIG, openFiles, checkpoint);
-    log.repair().copyFrom(copiesOf(other));
+    log = PartitionLog.restore(disk, localDir, CONFIG, openFiles, checkpoint);
+    log.repair().setSource(repairSource(peerLog));
   }
 
-  private static Scrubbed scrubAll(PartitionLog log, long maxBytes) throws IOException {
-    int damaged = 0;
+  private static ScrubResult scrubAll(PartitionLog log, long maxBytes) throws IOException {
+    int corrupt = 0;
     int repaired = 0;
-    Optional<ScrubPoint> next = Optional.empty();
+    Optional<ScrubCursor> next = Optional.empty();
     do {
-      Scrubbed step = log.repair().scrub(next, maxBytes);
-      damaged += step.damaged();
-      repaired += step.repaired();
+      ScrubResult step = log.repair().scrub(next, maxBytes);
+      corrupt += step.corruptCount();
+      repaired += step.repairedCount();
       next = step.next();
     } while (next.isPresent());
-    return new Scrubbed(next, 0, damaged, repaired);
+    return new ScrubResult(next, 0, corrupt, repaired);
   }
 
   private static void scrub(PartitionLog log) {
@@ -357,20 +363,20 @@ class LogRepairTest {
     }
   }
 
-  private byte[] bytes(Path directory, int segment) throws IOException {
-    return disk.readAll(directory.resolve(List.copyOf(files.keySet()).get(segment)));
+  private byte[] readSegment(Path directory, int segment) throws IOException {
+    return disk.readAll(directory.resolve(List.copyOf(intactFiles.keySet()).get(segment)));
   }
 
-  private void write(Path directory, int segment, byte[] bytes) throws IOException {
-    String name = List.copyOf(files.keySet()).get(segment);
-    try (var open = disk.open(directory.resolve(name), Disk.OpenMode.READ_WRITE)) {
-      open.write(ByteBuffer.wrap(bytes), 0);
+  private void writeSegment(Path directory, int segment, byte[] bytes) throws IOException {
+    String name = List.copyOf(intactFiles.keySet()).get(segment);
+    try (var segmentFile = disk.open(directory.resolve(name), Disk.OpenMode.READ_WRITE)) {
+      segmentFile.write(ByteBuffer.wrap(bytes), 0);
     }
   }
 
-  private void restoreFiles() throws IOException {
-    for (Path each : List.of(mine, theirs)) {
-      write(each, 0, files.firstEntry().getValue().array());
+  private void restoreFirstSegments() throws IOException {
+    for (Path directory : List.of(localDir, peerDir)) {
+      writeSegment(directory, 0, intactFiles.firstEntry().getValue().array());
     }
   }
 }

@@ -21,11 +21,13 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
 
-/** What the tests of a log ask it. */
+/** Test helpers for building batches and for reading, compacting and corrupting partition logs. */
 public final class Logs {
   private Logs() {}
 
-  /** "offset=value" of every record from the start to the end, read {@code maxBytes} at a time. */
+  /**
+   * Returns every record of the log as {@code offset=value}, reading {@code maxBytes} at a time.
+   */
   static List<String> readAll(PartitionLog log, int maxBytes) throws IOException {
     List<String> values = new ArrayList<>();
     long offset = log.startOffset();
@@ -36,7 +38,7 @@ public final class Logs {
         return values;
       }
       assertThat(batches.endOffset()).isEqualTo(log.endOffset());
-      for (RecordBatch batch : RecordBatches.in(batches.bytes())) {
+      for (RecordBatch batch : RecordBatches.iterate(batches.bytes())) {
         for (StoredRecord record : batch.records()) {
           if (record.offset() >= offset) {
             values.add(record.offset() + "=" + text(record.value()));
@@ -48,20 +50,24 @@ public final class Logs {
   }
 
   /**
-   * Compacts {@code count} segments from {@code first} on.
+   * Compacts {@code segmentCount} segments, starting at index {@code firstSegment}.
    *
-   * @param kept which offsets stay
+   * @param retained selects the offsets to retain
    */
   static boolean compact(
-      PartitionLog log, int first, int count, Compression compression, LongPredicate kept)
+      PartitionLog log,
+      int firstSegment,
+      int segmentCount,
+      Compression compression,
+      LongPredicate retained)
       throws IOException {
     List<SegmentSummary> segments = log.segments();
-    long firstBaseOffset = segments.get(first).baseOffset();
-    long nextOffset = segments.get(first + count).baseOffset();
-    KeptOffsets.Builder builder = new KeptOffsets.Builder(firstBaseOffset);
+    long firstBaseOffset = segments.get(firstSegment).baseOffset();
+    long nextOffset = segments.get(firstSegment + segmentCount).baseOffset();
+    RetainedOffsets.Builder builder = new RetainedOffsets.Builder(firstBaseOffset);
     for (long offset = firstBaseOffset; offset < nextOffset; offset++) {
-      if (kept.test(offset)) {
-        builder.keep(offset);
+      if (retained.test(offset)) {
+        builder.retain(offset);
       } else {
         assertThat(builder.remove(offset)).isTrue();
       }
@@ -73,6 +79,9 @@ public final class Logs {
     return bytes == null ? "null" : StandardCharsets.UTF_8.decode(bytes.duplicate()).toString();
   }
 
+  /**
+   * Builds an uncompressed batch with one keyless record per value, all with the same timestamp.
+   */
   public static ByteBuffer batch(long timestampMs, String... values) {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE);
     for (String value : values) {
@@ -82,7 +91,7 @@ public final class Logs {
     return builder.build();
   }
 
-  /** Puts other bytes where a file is or was. */
+  /** Creates or replaces a file with the given contents. */
   public static void overwrite(Disk disk, Path path, byte[] bytes) throws IOException {
     disk.delete(path);
     try (DiskFile file = disk.open(path, Disk.OpenMode.CREATE)) {
@@ -90,8 +99,8 @@ public final class Logs {
     }
   }
 
-  /** The bytes of a directory's files, by name. */
-  static Map<String, ByteBuffer> files(Disk disk, Path directory, String suffix)
+  /** Returns the contents of the files with the given suffix, keyed by file name. */
+  static Map<String, ByteBuffer> readFiles(Disk disk, Path directory, String suffix)
       throws IOException {
     Map<String, ByteBuffer> files = new TreeMap<>();
     for (Path path : disk.list(directory)) {

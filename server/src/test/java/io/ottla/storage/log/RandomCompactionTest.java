@@ -7,7 +7,7 @@ import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
-import io.ottla.storage.segment.OpenFiles;
+import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.SegmentNames;
 import io.ottla.storage.segment.SegmentSummary;
@@ -27,70 +27,74 @@ import java.util.TreeMap;
 import java.util.function.LongPredicate;
 import org.junit.jupiter.api.Test;
 
-/** Random records, compactions, trims and restores against a sorted map of records. */
+/**
+ * Runs random appends, compactions, trims and restores, and compares the log with an in-memory
+ * model.
+ */
 class RandomCompactionTest {
-  private static final Path LOG = Path.of("/broker/liked-0");
-  private static final int HISTORIES = 25;
+  private static final Path LOG_DIR = Path.of("/broker/liked-0");
+  private static final int SIMULATIONS = 25;
   private static final int STEPS = 60;
   private static final List<Compression> COMPRESSIONS = List.of(Compression.values());
 
   @Test
-  void whatStaysIsWhatTheModelHas() throws IOException {
+  void retainedRecordsMatchModel() throws IOException {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
-    for (int history = 0; history < HISTORIES; history++) {
+    for (int iteration = 0; iteration < SIMULATIONS; iteration++) {
       try {
-        new History(new Random(seed + history)).run();
+        new Simulation(new Random(seed + iteration)).run();
       } catch (IOException | RuntimeException | AssertionError e) {
-        throw new AssertionError("seed %d".formatted(seed + history), e);
+        throw new AssertionError("seed %d".formatted(seed + iteration), e);
       }
     }
   }
 
-  private static final class History {
+  private static final class Simulation {
     private final Random random;
-    private final RandomRecords shapes;
+    private final RandomRecords generator;
     private final LogConfig config;
     private final SimulatedDisk disk = new SimulatedDisk();
-    private final SimulatedDisk otherDisk = new SimulatedDisk();
-    private final OpenFiles openFiles = new OpenFiles(2);
+    private final SimulatedDisk referenceDisk = new SimulatedDisk();
+    private final OpenFileCache openFiles = new OpenFileCache(2);
     private final TreeMap<Long, StoredRecord> model = new TreeMap<>();
-    private final PartitionLog other;
+    private final PartitionLog referenceLog;
     private PartitionLog log;
     private int epoch;
 
-    History(Random random) throws IOException {
+    Simulation(Random random) throws IOException {
       this.random = random;
-      this.shapes = new RandomRecords(random);
+      this.generator = new RandomRecords(random);
       this.config = new LogConfig(300 + random.nextInt(4000), 1_000_000, 150);
-      this.log = PartitionLog.create(disk, LOG, config, openFiles);
-      this.other = PartitionLog.create(otherDisk, LOG, config, new OpenFiles(50));
+      this.log = PartitionLog.create(disk, LOG_DIR, config, openFiles);
+      this.referenceLog =
+          PartitionLog.create(referenceDisk, LOG_DIR, config, new OpenFileCache(50));
     }
 
     void run() throws IOException {
-      int compacted = 0;
+      int compactions = 0;
       for (int step = 0; step < STEPS; step++) {
         switch (random.nextInt(12)) {
           case 0 -> trim();
-          case 1, 2, 3 -> compacted += compact();
+          case 1, 2, 3 -> compactions += compact();
           case 4 -> restore();
           case 5 -> epoch++;
           default -> append(step);
         }
         if (step % 6 == 0) {
-          check();
+          verify();
         }
       }
-      check();
-      assertThat(compacted).isPositive();
+      verify();
+      assertThat(compactions).isPositive();
       log.close();
-      other.close();
+      referenceLog.close();
     }
 
     private void append(int timeMs) throws IOException {
-      List<StoredRecord> records = shapes.list(1 + random.nextInt(8));
-      ByteBuffer batch = RandomRecords.build(compression(), records);
+      List<StoredRecord> records = generator.generate(1 + random.nextInt(8));
+      ByteBuffer batch = RandomRecords.buildBatch(randomCompression(), records);
       long baseOffset = log.append(batch, epoch, timeMs);
-      assertThat(other.append(batch, epoch, timeMs)).isEqualTo(baseOffset);
+      assertThat(referenceLog.append(batch, epoch, timeMs)).isEqualTo(baseOffset);
       for (StoredRecord record : RecordBatch.wrap(batch).records()) {
         long offset = baseOffset + record.offset();
         model.put(
@@ -101,27 +105,28 @@ class RandomCompactionTest {
     }
 
     private void trim() throws IOException {
-      long room = log.endOffset() - log.startOffset();
-      long front = log.startOffset() + random.nextLong(room / 3 + 1);
-      log.trimFront(front);
-      other.trimFront(front);
-      model.headMap(front).clear();
+      long offsetCount = log.endOffset() - log.startOffset();
+      long newStartOffset = log.startOffset() + random.nextLong(offsetCount / 3 + 1);
+      log.trimFront(newStartOffset);
+      referenceLog.trimFront(newStartOffset);
+      model.headMap(newStartOffset).clear();
     }
 
     private int compact() throws IOException {
-      int closed = log.segments().size() - 1;
-      if (closed == 0) {
+      int closedSegments = log.segments().size() - 1;
+      if (closedSegments == 0) {
         return 0;
       }
-      int first = random.nextInt(closed);
-      int count = 1 + random.nextInt(closed - first);
-      LongPredicate kept = random.nextBoolean() ? latestPerKey() : anyOf(random.nextLong());
-      Compression compression = compression();
-      long from = log.segments().get(first).baseOffset();
-      long to = log.segments().get(first + count).baseOffset();
-      assertThat(Logs.compact(log, first, count, compression, kept)).isTrue();
-      assertThat(Logs.compact(other, first, count, compression, kept)).isTrue();
-      model.subMap(from, to).keySet().removeIf(offset -> !kept.test(offset));
+      int firstSegment = random.nextInt(closedSegments);
+      int count = 1 + random.nextInt(closedSegments - firstSegment);
+      LongPredicate retained =
+          random.nextBoolean() ? latestPerKey() : randomSubset(random.nextLong());
+      Compression compression = randomCompression();
+      long fromOffset = log.segments().get(firstSegment).baseOffset();
+      long toOffset = log.segments().get(firstSegment + count).baseOffset();
+      assertThat(Logs.compact(log, firstSegment, count, compression, retained)).isTrue();
+      assertThat(Logs.compact(referenceLog, firstSegment, count, compression, retained)).isTrue();
+      model.subMap(fromOffset, toOffset).keySet().removeIf(offset -> !retained.test(offset));
       return 1;
     }
 
@@ -138,42 +143,45 @@ class RandomCompactionTest {
       };
     }
 
-    private static LongPredicate anyOf(long salt) {
-      int most = Math.floorMod(salt, 5);
-      return offset -> new Random(salt + offset).nextInt(4) < most;
+    private static LongPredicate randomSubset(long salt) {
+      int threshold = Math.floorMod(salt, 5);
+      return offset -> new Random(salt + offset).nextInt(4) < threshold;
     }
 
     private void restore() throws IOException {
       LogCapture capture = log.capture();
-      capture.force();
+      capture.flush();
       if (random.nextBoolean()) {
-        capture.removeDoomed();
+        capture.deleteObsoleteFiles();
       }
       log.close();
       if (random.nextBoolean()) {
-        for (Path file : disk.list(LOG)) {
+        for (Path file : disk.list(LOG_DIR)) {
           if (file.toString().endsWith("index")) {
             disk.delete(file);
           }
         }
       }
-      log = PartitionLog.restore(disk, LOG, config, openFiles, capture.checkpoint());
+      log = PartitionLog.restore(disk, LOG_DIR, config, openFiles, capture.checkpoint());
     }
 
-    private void check() throws IOException {
-      assertThat(log.capture().checkpoint()).isEqualTo(other.capture().checkpoint());
+    private void verify() throws IOException {
+      assertThat(log.capture().checkpoint()).isEqualTo(referenceLog.capture().checkpoint());
       List<SegmentSummary> segments = log.segments();
       for (SegmentSummary segment : segments) {
-        Path file = LOG.resolve(SegmentNames.name(segment, SegmentNames.LOG));
+        Path file = LOG_DIR.resolve(SegmentNames.fileName(segment, SegmentNames.LOG_SUFFIX));
         assertThat(Arrays.copyOf(disk.readAll(file), (int) segment.sizeBytes()))
-            .isEqualTo(otherDisk.readAll(file));
+            .isEqualTo(referenceDisk.readAll(file));
       }
-      assertThat(texts(read(log.startOffset(), 1 + random.nextInt(5000))))
-          .isEqualTo(texts(model.values()));
-      long from = log.startOffset() + random.nextLong(log.endOffset() - log.startOffset() + 1);
-      assertThat(texts(read(from, 500))).isEqualTo(texts(model.tailMap(from).values()));
-      long aTime = 1_700_000_000_000L + random.nextInt(6000) - 1000;
-      assertThat(log.times().offsetForTimestamp(aTime)).isEqualTo(firstAtOrAfter(aTime));
+      assertThat(describe(read(log.startOffset(), 1 + random.nextInt(5000))))
+          .isEqualTo(describe(model.values()));
+      long fromOffset =
+          log.startOffset() + random.nextLong(log.endOffset() - log.startOffset() + 1);
+      assertThat(describe(read(fromOffset, 500)))
+          .isEqualTo(describe(model.tailMap(fromOffset).values()));
+      long timestampMs = 1_700_000_000_000L + random.nextInt(6000) - 1000;
+      assertThat(log.timestamps().offsetForTimestamp(timestampMs))
+          .isEqualTo(firstAtOrAfter(timestampMs));
     }
 
     private OptionalLong firstAtOrAfter(long timeMs) {
@@ -183,23 +191,26 @@ class RandomCompactionTest {
           .findFirst();
     }
 
-    /** Records from an offset on; batches must tile the offsets. */
-    private List<StoredRecord> read(long from, int maxBytes) throws IOException {
+    /**
+     * Reads all records from the given offset, and asserts that the batches have no offset gaps or
+     * overlaps.
+     */
+    private List<StoredRecord> read(long fromOffset, int maxBytes) throws IOException {
       List<StoredRecord> records = new ArrayList<>();
-      long offset = from;
+      long offset = fromOffset;
       while (offset < log.endOffset()) {
-        ReadResult.Batches read = (ReadResult.Batches) log.read(offset, maxBytes);
-        boolean first = true;
-        for (RecordBatch batch : RecordBatches.in(read.bytes())) {
-          if (first) {
+        ReadResult.Batches result = (ReadResult.Batches) log.read(offset, maxBytes);
+        boolean isFirstBatch = true;
+        for (RecordBatch batch : RecordBatches.iterate(result.bytes())) {
+          if (isFirstBatch) {
             assertThat(batch.baseOffset()).isLessThanOrEqualTo(offset);
           } else {
             assertThat(batch.baseOffset()).isEqualTo(offset);
           }
-          first = false;
+          isFirstBatch = false;
           batch.verifyChecksum();
           for (StoredRecord record : batch.records()) {
-            if (record.offset() >= from) {
+            if (record.offset() >= fromOffset) {
               records.add(record);
             }
           }
@@ -210,8 +221,10 @@ class RandomCompactionTest {
       return records;
     }
 
-    /** All of each record, headers too, which are arrays. */
-    private static List<String> texts(Collection<StoredRecord> records) {
+    /**
+     * Formats every field of each record as a string, so that header arrays are compared by value.
+     */
+    private static List<String> describe(Collection<StoredRecord> records) {
       return records.stream()
           .map(
               record ->
@@ -236,7 +249,7 @@ class RandomCompactionTest {
       return HexFormat.of().formatHex(copy) + ".";
     }
 
-    private Compression compression() {
+    private Compression randomCompression() {
       return COMPRESSIONS.get(random.nextInt(COMPRESSIONS.size()));
     }
   }

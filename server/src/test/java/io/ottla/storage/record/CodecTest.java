@@ -8,19 +8,19 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class CodecTest {
-  /** Readers keep thousands of small batches. */
+  /** Readers retain thousands of small batches, so oversized buffers would waste memory. */
   @ParameterizedTest
   @EnumSource(Compression.class)
-  void whoKeepsTheRecordsOfASmallBatchKeepsLittleMore(Compression compression) throws Exception {
+  void decompressingSmallBatchDoesNotOverallocate(Compression compression) throws Exception {
     byte[] records = "{\"mag\": 4.5, \"place\": \"Hawaii\"}\n".repeat(20).getBytes(UTF_8);
-    GrowingBytes compressed = new GrowingBytes(0, Integer.MAX_VALUE);
+    GrowableBuffer compressed = new GrowableBuffer(0, Integer.MAX_VALUE);
     Codec.of(compression).compress(records, 0, records.length, compressed);
     byte[] stored = new byte[compressed.length()];
     compressed.view().get(stored);
 
-    ByteBuffer plain = Codec.of(compression).decompress(ByteBuffer.wrap(stored), 1 << 20);
+    ByteBuffer decompressed = Codec.of(compression).decompress(ByteBuffer.wrap(stored), 1 << 20);
 
-    assertThat(plain).isEqualTo(ByteBuffer.wrap(records));
-    assertThat(plain.array().length).isLessThanOrEqualTo(2 * records.length);
+    assertThat(decompressed).isEqualTo(ByteBuffer.wrap(records));
+    assertThat(decompressed.array().length).isLessThanOrEqualTo(2 * records.length);
   }
 }

@@ -18,29 +18,29 @@ class RecordBatchBuilderTest {
   @Test
   void smallBatchesAreNotCompressed() throws CorruptBatchException {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.LZ4);
-    while (builder.uncompressedSizeBytes() <= RecordBatchBuilder.COMPRESS_FROM_BYTES - 40) {
+    while (builder.uncompressedSizeBytes() <= RecordBatchBuilder.COMPRESSION_THRESHOLD_BYTES - 40) {
       builder.append(1, KEY, VALUE, List.of());
     }
-    int plain = builder.uncompressedSizeBytes();
+    int uncompressedBytes = builder.uncompressedSizeBytes();
 
     RecordBatch batch = RecordBatch.wrap(builder.build());
 
     assertThat(batch.compression()).isEqualTo(Compression.NONE);
-    assertThat(batch.sizeBytes()).isEqualTo(BatchFormat.HEADER_BYTES + plain);
+    assertThat(batch.sizeBytes()).isEqualTo(BatchFormat.HEADER_BYTES + uncompressedBytes);
   }
 
   @Test
-  void whatDoesNotShrinkIsNotCompressed() throws CorruptBatchException {
-    byte[] noise = new byte[50_000];
-    new Random(1).nextBytes(noise);
+  void incompressibleBatchesAreNotCompressed() throws CorruptBatchException {
+    byte[] randomBytes = new byte[50_000];
+    new Random(1).nextBytes(randomBytes);
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.ZSTD);
-    builder.append(1, null, ByteBuffer.wrap(noise), List.of());
+    builder.append(1, null, ByteBuffer.wrap(randomBytes), List.of());
 
     assertThat(RecordBatch.wrap(builder.build()).compression()).isEqualTo(Compression.NONE);
   }
 
   @Test
-  void aBuiltBatchStaysAsItIsWhenTheBuilderGoesOn() throws CorruptBatchException {
+  void reusingBuilderDoesNotModifyBuiltBatch() throws CorruptBatchException {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.LZ4);
     assertThat(builder.append(7, KEY, VALUE, List.of())).isZero();
     assertThat(builder.append(9, null, null, List.of())).isEqualTo(1);
@@ -64,35 +64,37 @@ class RecordBatchBuilderTest {
   }
 
   @Test
-  void aRecordsSizeIsNeverUnderstated() {
+  void recordSizeEstimateIsUpperBound() {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
-    for (StoredRecord record : new RandomRecords(new Random(seed)).list(500)) {
+    for (StoredRecord record : new RandomRecords(new Random(seed)).generate(500)) {
       RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE);
       builder.append(record.timestampMs(), record.key(), record.value(), record.headers());
 
-      int size = RecordBatchBuilder.recordSizeBytes(record.key(), record.value(), record.headers());
+      int estimatedBytes =
+          RecordBatchBuilder.maxRecordSizeBytes(record.key(), record.value(), record.headers());
 
-      assertThat(size)
+      assertThat(estimatedBytes)
           .as("seed %d", seed)
           .isBetween(builder.uncompressedSizeBytes(), builder.uncompressedSizeBytes() + 21);
     }
   }
 
   @Test
-  void anyTimesComeBack() throws CorruptBatchException {
-    long[] times = {0, Long.MAX_VALUE, Long.MIN_VALUE, -1, 1_700_000_000_000L};
+  void roundTripsExtremeTimestamps() throws CorruptBatchException {
+    long[] timestamps = {0, Long.MAX_VALUE, Long.MIN_VALUE, -1, 1_700_000_000_000L};
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE);
-    for (long time : times) {
-      builder.append(time, null, null, List.of());
+    for (long timestamp : timestamps) {
+      builder.append(timestamp, null, null, List.of());
     }
 
     List<StoredRecord> records = RecordBatch.wrap(builder.build()).records();
 
-    assertThat(records.stream().mapToLong(StoredRecord::timestampMs).toArray()).isEqualTo(times);
+    assertThat(records.stream().mapToLong(StoredRecord::timestampMs).toArray())
+        .isEqualTo(timestamps);
   }
 
   @Test
-  void whatCouldNotBeDecodedIsNotBuilt() {
+  void rejectsOversizedOrEmptyBatch() {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.LZ4);
     ByteBuffer value = ByteBuffer.allocate(RecordBatch.MAX_UNCOMPRESSED_BYTES / 2);
     builder.append(1, null, value, List.of());
@@ -105,20 +107,20 @@ class RecordBatchBuilderTest {
   }
 
   @Test
-  void appendingAllocatesNothingOnceTheBufferHasGrown() {
+  void appendDoesNotAllocateOnceBufferHasGrown() {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.LZ4);
     List<Header> headers = List.of(new Header("h", new byte[] {1}));
     for (int i = 0; i < 20_000; i++) {
       builder.append(i, KEY, VALUE, headers);
     }
     builder.clear();
-    long before = allocatedBytes();
+    long allocatedBefore = allocatedBytes();
 
     for (int i = 0; i < 20_000; i++) {
       builder.append(i, KEY, VALUE, headers);
     }
 
-    assertThat(allocatedBytes() - before).isLessThan(20_000);
+    assertThat(allocatedBytes() - allocatedBefore).isLessThan(20_000);
   }
 
   private static long allocatedBytes() {

@@ -4,127 +4,135 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SimulatedDisk;
+import io.ottla.storage.log.InstrumentedDisk;
 import io.ottla.storage.log.LogCapture;
 import io.ottla.storage.log.LogCheckpoint;
 import io.ottla.storage.log.LogConfig;
 import io.ottla.storage.log.Logs;
 import io.ottla.storage.log.PartitionLog;
-import io.ottla.storage.log.WatchedDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
-/** An index that a reader had to make anew, while the segment grew. */
+/**
+ * Tests indexes that are rebuilt during a read, including while the segment is being appended to.
+ */
 class RebuiltIndexTest {
   private static final LogConfig CONFIG = new LogConfig(1 << 20, 1_000_000, 4096);
   private static final Path DIRECTORY = Path.of("/broker-1/liked-0");
 
-  private final Disk real = new SimulatedDisk();
-  private final WatchedDisk watched = new WatchedDisk(real);
-  private boolean grown;
+  private final Disk rawDisk = new SimulatedDisk();
+  private final InstrumentedDisk instrumented = new InstrumentedDisk(rawDisk);
+  private boolean rolled;
 
   @Test
-  void aSegmentThatIsClosedMeanwhileKeepsItsWholeIndex() throws IOException {
-    try (PartitionLog log = openWithAWrongEntry()) {
-      watched.afterRead(
+  void indexIsCompleteWhenSegmentRollsDuringRebuild() throws IOException {
+    try (PartitionLog log = openWithCorruptIndex()) {
+      instrumented.afterRead(
           (_, positionBytes) -> {
-            if (!grown && positionBytes == 0) {
-              grown = true;
+            if (!rolled && positionBytes == 0) {
+              rolled = true;
               fill(log, 2);
             }
           });
       log.read(150, 1);
-      assertThat(grown).isTrue();
-      watched.afterRead((_, _) -> {});
-      long last = log.segments().get(1).baseOffset() - 1;
-      log.read(last, 1);
-      watched.takeReadBytes();
+      assertThat(rolled).isTrue();
+      instrumented.afterRead((_, _) -> {});
+      long lastOffset = log.segments().get(1).baseOffset() - 1;
+      log.read(lastOffset, 1);
+      instrumented.resetBytesRead();
 
-      log.read(last, 1);
+      log.read(lastOffset, 1);
 
-      assertThat(watched.takeReadBytes()).isLessThan(32 << 10);
+      assertThat(instrumented.resetBytesRead()).isLessThan(32 << 10);
     }
   }
 
   @Test
-  void aClosedSegmentsIndexThatWasCutBetweenTwoEntriesIsMadeAnew() throws IOException {
-    assertMadeAnew(SegmentNames.OFFSET_INDEX, OffsetIndex.ENTRY_BYTES, Reading.AT_OFFSET);
-    assertMadeAnew(SegmentNames.TIME_INDEX, TimeIndex.ENTRY_BYTES, Reading.AT_TIME);
+  void rebuildsClosedSegmentIndexTruncatedAtEntryBoundary() throws IOException {
+    assertRebuilt(SegmentNames.OFFSET_INDEX_SUFFIX, OffsetIndex.ENTRY_BYTES, Lookup.BY_OFFSET);
+    assertRebuilt(SegmentNames.TIME_INDEX_SUFFIX, TimeIndex.ENTRY_BYTES, Lookup.BY_TIMESTAMP);
   }
 
-  /** Each batch has its offset as its time. */
-  private enum Reading {
-    AT_OFFSET {
+  /** The kind of index lookup. In these tests, the timestamp of each batch equals its offset. */
+  private enum Lookup {
+    BY_OFFSET {
       @Override
       void read(PartitionLog log, long offset) throws IOException {
         log.read(offset, 1);
       }
     },
-    AT_TIME {
+    BY_TIMESTAMP {
       @Override
       void read(PartitionLog log, long offset) throws IOException {
-        assertThat(log.times().offsetForTimestamp(offset)).hasValue(offset);
+        assertThat(log.timestamps().offsetForTimestamp(offset)).hasValue(offset);
       }
     };
 
     abstract void read(PartitionLog log, long offset) throws IOException;
   }
 
-  private void assertMadeAnew(String suffix, int entryBytes, Reading reads) throws IOException {
-    for (int kept : new int[] {0, 1, 20}) {
-      Path directory = DIRECTORY.resolveSibling("cut-" + kept + suffix);
+  private void assertRebuilt(String suffix, int entryBytes, Lookup lookup) throws IOException {
+    for (int keptEntries : new int[] {0, 1, 20}) {
+      Path directory = DIRECTORY.resolveSibling("cut-" + keptEntries + suffix);
       LogCheckpoint checkpoint;
-      long last;
-      try (PartitionLog log = PartitionLog.create(real, directory, CONFIG, new OpenFiles(3))) {
+      long lastOffset;
+      try (PartitionLog log =
+          PartitionLog.create(rawDisk, directory, CONFIG, new OpenFileCache(3))) {
         fill(log, 2);
-        last = log.segments().get(1).baseOffset() - 1;
+        lastOffset = log.segments().get(1).baseOffset() - 1;
         LogCapture capture = log.capture();
-        capture.force();
+        capture.flush();
         checkpoint = capture.checkpoint();
       }
       Path index = directory.resolve(SegmentNames.stem(0, 0) + suffix);
-      byte[] whole = real.readAll(index);
-      assertThat(whole.length).isGreaterThan(21 * entryBytes);
-      Logs.overwrite(real, index, Arrays.copyOf(whole, kept * entryBytes));
+      byte[] intact = rawDisk.readAll(index);
+      assertThat(intact.length).isGreaterThan(21 * entryBytes);
+      Logs.overwrite(rawDisk, index, Arrays.copyOf(intact, keptEntries * entryBytes));
 
       try (PartitionLog log =
-          PartitionLog.restore(watched.disk(), directory, CONFIG, new OpenFiles(3), checkpoint)) {
-        reads.read(log, last);
-        watched.takeReadBytes();
-        reads.read(log, last);
+          PartitionLog.restore(
+              instrumented.disk(), directory, CONFIG, new OpenFileCache(3), checkpoint)) {
+        lookup.read(log, lastOffset);
+        instrumented.resetBytesRead();
+        lookup.read(log, lastOffset);
 
-        assertThat(watched.takeReadBytes())
-            .as("%s, entries kept: %d", suffix, kept)
+        assertThat(instrumented.resetBytesRead())
+            .as("%s, entries kept: %d", suffix, keptEntries)
             .isLessThan(32 << 10);
       }
     }
   }
 
-  /** The last entry is right, the one in the middle is not: only a reader finds that out. */
-  private PartitionLog openWithAWrongEntry() throws IOException {
+  /**
+   * Opens a log whose offset index has corrupt middle entries. The last entry is valid, so only a
+   * read detects the corruption.
+   */
+  private PartitionLog openWithCorruptIndex() throws IOException {
     LogCheckpoint checkpoint;
-    try (PartitionLog log = PartitionLog.create(real, DIRECTORY, CONFIG, new OpenFiles(3))) {
+    try (PartitionLog log = PartitionLog.create(rawDisk, DIRECTORY, CONFIG, new OpenFileCache(3))) {
       for (int i = 0; i < 300; i++) {
         append(log);
       }
       LogCapture capture = log.capture();
-      capture.force();
+      capture.flush();
       checkpoint = capture.checkpoint();
     }
-    Path index = DIRECTORY.resolve(SegmentNames.stem(0, 0) + SegmentNames.OFFSET_INDEX);
-    byte[] bytes = real.readAll(index);
+    Path index = DIRECTORY.resolve(SegmentNames.stem(0, 0) + SegmentNames.OFFSET_INDEX_SUFFIX);
+    byte[] bytes = rawDisk.readAll(index);
     int entries = bytes.length / OffsetIndex.ENTRY_BYTES;
     assertThat(entries).isGreaterThan(20);
     for (int entry = 1; entry < entries - 1; entry++) {
       bytes[entry * OffsetIndex.ENTRY_BYTES + 7] ^= 1;
     }
-    Logs.overwrite(real, index, bytes);
-    return PartitionLog.restore(watched.disk(), DIRECTORY, CONFIG, new OpenFiles(3), checkpoint);
+    Logs.overwrite(rawDisk, index, bytes);
+    return PartitionLog.restore(
+        instrumented.disk(), DIRECTORY, CONFIG, new OpenFileCache(3), checkpoint);
   }
 
-  private static void fill(PartitionLog log, int segments) throws IOException {
-    while (log.segments().size() < segments) {
+  private static void fill(PartitionLog log, int segmentCount) throws IOException {
+    while (log.segments().size() < segmentCount) {
       append(log);
     }
   }

@@ -14,7 +14,7 @@ import io.ottla.service.transaction.KafkaTransactions.WriteLeave;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.storage.record.BatchValidationResult;
-import io.ottla.storage.record.BatchValidationResult.Fault;
+import io.ottla.storage.record.BatchValidationResult.Reason;
 import io.ottla.storage.record.RecordBatch;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -107,11 +107,14 @@ final class ProduceCheck {
     }
     ByteBuffer bytes = Records.of(partition);
     return switch (append.check(found, bytes, version >= ZSTD)) {
-      case BatchValidationResult.Sound sound when bytes != null ->
+      case BatchValidationResult.Valid sound when bytes != null ->
           inTransaction(new Batch(found, number, bytes, sound), dataGroup);
-      case BatchValidationResult.Sound _ ->
+      case BatchValidationResult.Valid _ ->
           throw new IllegalStateException("no batch cannot be sound");
-      case BatchValidationResult.Refused(Fault fault, List<Integer> recordIndexes, String detail) ->
+      case BatchValidationResult.Invalid(
+              Reason fault,
+              List<Integer> recordIndexes,
+              String detail) ->
           new Checked.Refused(errorOf(fault), detail, recordIndexes, Optional.empty());
     };
   }
@@ -150,14 +153,14 @@ final class ProduceCheck {
             Optional.of(dataGroup).filter(_ -> error == Errors.NOT_ENOUGH_REPLICAS));
   }
 
-  private static Errors errorOf(Fault fault) {
+  private static Errors errorOf(Reason fault) {
     return switch (fault) {
       case MALFORMED, KEY_MISSING -> Errors.INVALID_RECORD;
-      case WRONG_CHECKSUM -> Errors.CORRUPT_MESSAGE;
+      case CHECKSUM_MISMATCH -> Errors.CORRUPT_MESSAGE;
       case TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
-      case COMPRESSION_REFUSED -> Errors.UNSUPPORTED_COMPRESSION_TYPE;
+      case UNSUPPORTED_COMPRESSION -> Errors.UNSUPPORTED_COMPRESSION_TYPE;
 
-      case WRONG_TIME -> Errors.INVALID_TIMESTAMP;
+      case INVALID_TIMESTAMP -> Errors.INVALID_TIMESTAMP;
     };
   }
 }

@@ -189,18 +189,18 @@ final class ProduceResponses {
     Optional<PartitionReader> reader =
         seat.cluster().dataGroup(group(batch)).ledHere().map(LeaderReplica::uncommittedReader);
     if (!batch.topic().config().stamped() || reader.isEmpty()) {
-      return RecordBatch.OWN_TIMES;
+      return RecordBatch.NO_LOG_APPEND_TIME;
     }
     try {
       if (reader.get().read(batch.topic().id(), batch.partition(), baseOffset, 1)
               instanceof PartitionRead.Batches read
           && read.bytes().hasRemaining()) {
-        return RecordBatches.in(read.bytes()).iterator().next().appendTimeMs();
+        return RecordBatches.iterate(read.bytes()).iterator().next().logAppendTimeMs();
       }
-      return RecordBatch.OWN_TIMES;
+      return RecordBatch.NO_LOG_APPEND_TIME;
     } catch (IOException e) {
       return RecordBatch
-          .OWN_TIMES; // the batch is appended all the same, and the client must learn that
+          .NO_LOG_APPEND_TIME; // the batch is appended all the same, and the client must learn that
     }
   }
 

@@ -234,12 +234,12 @@ final class TopicSettings {
   }
 
   private static String textOf(Compression compression) {
-    return compression == Compression.NONE ? UNCOMPRESSED : compression.text();
+    return compression == Compression.NONE ? UNCOMPRESSED : compression.configName();
   }
 
   private static ServiceResult<TopicConfig> withCompression(TopicConfig before, String value) {
     for (Compression compression : Compression.values()) {
-      if (value.equals(compression.text())
+      if (value.equals(compression.configName())
           || value.equals(textOf(compression))
           || (value.equals(PRODUCER) && compression == TopicConfig.DEFAULT_COMPRESSION)) {
         return ServiceResult.ok(before.withCompression(compression));

@@ -67,7 +67,7 @@ final class BackupBoundary {
             .toList();
     return ServiceResult.ok(
         new BackupHeader(now.toString(), describe(cluster), wholeCluster, described)
-            .naming(queues));
+            .withQueues(queues));
   }
 
   /**
@@ -111,7 +111,7 @@ final class BackupBoundary {
         config.retentionHours(),
         config.retentionBytes(),
         config.segmentBytes(),
-        config.compression().text(),
+        config.compression().configName(),
         config.cleanupPolicy().text(),
         config.maxRecordBytes(),
         config.timestampType().text(),

@@ -193,7 +193,7 @@ public final class ClusterBackup implements AutoCloseable {
       writeGroups(writer);
     } catch (GivenUpException e) {
       LOG.warn("backup given up: cluster={} reason={}", cluster.name(), e.getMessage());
-      writer.fail(String.valueOf(e.getMessage()));
+      writer.abort(String.valueOf(e.getMessage()));
       return false;
     }
     topics.stream().filter(this::isDeleted).forEach(deleted::add);
@@ -215,7 +215,7 @@ public final class ClusterBackup implements AutoCloseable {
       }
       ByteBuffer batches = read.get();
       int sizeBytes = 0;
-      for (RecordBatch batch : RecordBatches.in(batches)) {
+      for (RecordBatch batch : RecordBatches.iterate(batches)) {
         if (batch.baseOffset() >= range.endOffset()) {
           break;
         }
@@ -227,7 +227,7 @@ public final class ClusterBackup implements AutoCloseable {
             "no batch ends at the cut: topic=%s partition=%d endOffset=%d"
                 .formatted(topic.name(), partition, range.endOffset()));
       }
-      writer.batches(topicIndex, partition, batches.slice(batches.position(), sizeBytes));
+      writer.writeBatches(topicIndex, partition, batches.slice(batches.position(), sizeBytes));
       pace.took(sizeBytes);
     }
   }
@@ -275,7 +275,7 @@ public final class ClusterBackup implements AutoCloseable {
       throws IOException {
     PartitionId id = new PartitionId(topic.id(), partition);
     List<TransactionRange> open = undecided.getOrDefault(id, List.of());
-    PartitionRead read = leader.read(topic.id(), partition, offset, BackupWriter.FILE_BYTES);
+    PartitionRead read = leader.read(topic.id(), partition, offset, BackupWriter.TARGET_FILE_BYTES);
     if (open.isEmpty()
         || !(read instanceof PartitionRead.Batches(ByteBuffer bytes, long start, long end))) {
       return read;
@@ -283,10 +283,13 @@ public final class ClusterBackup implements AutoCloseable {
     // Behind the stable end there may be events that were acked before the cut.
     return new PartitionRead.Batches(
         bytes.hasRemaining()
-            ? BatchPatch.blanked(bytes, batch -> open.stream().anyMatch(range -> range.has(batch)))
+            ? BatchPatch.stripRecords(
+                bytes, batch -> open.stream().anyMatch(range -> range.contains(batch)))
             : cluster
                 .dataGroup(topic, partition)
-                .ask(new LeaderQuery.BatchesWithout(id, offset, BackupWriter.FILE_BYTES, open))
+                .ask(
+                    new LeaderQuery.BatchesWithout(
+                        id, offset, BackupWriter.TARGET_FILE_BYTES, open))
                 .flatMap(found -> found)
                 .orElse(bytes),
         start,
@@ -320,7 +323,7 @@ public final class ClusterBackup implements AutoCloseable {
         long endOffset = heading.topics().get(index).partitions().get(partition).endOffset();
         var question = new LeaderQuery.IdsBelow(new PartitionId(topic.id(), partition), endOffset);
         for (IdWindow.Snapshot piece : askLeader(topic, partition, question)) {
-          writer.ids(index, partition, piece.toBytes());
+          writer.writeIds(index, partition, piece.toBytes());
           pace.took(piece.sizeBytes());
         }
       }
@@ -371,12 +374,12 @@ public final class ClusterBackup implements AutoCloseable {
         commits.add(new BackedUpCommit(end.topic(), end.partition(), offset, committed.metadata()));
       }
       if (commits.size() == COMMITS_PER_LINE) {
-        writer.group(new GroupCommits(group.name(), commits));
+        writer.writeGroup(new GroupCommits(group.name(), commits));
         commits.clear();
       }
     }
     if (!commits.isEmpty()) {
-      writer.group(new GroupCommits(group.name(), commits));
+      writer.writeGroup(new GroupCommits(group.name(), commits));
     }
   }
 

@@ -20,10 +20,10 @@ import io.ottla.state.partition.DataCommand.TrimFront;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.producer.CorruptEntryException;
 import io.ottla.state.producer.IdWindow;
-import io.ottla.storage.archive.BackupContent;
 import io.ottla.storage.archive.BackupHeader;
 import io.ottla.storage.archive.BackupHeader.BackedUpRange;
 import io.ottla.storage.archive.BackupManifest;
+import io.ottla.storage.archive.BackupVisitor;
 import io.ottla.storage.archive.GroupCommits;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
@@ -55,7 +55,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Used by one thread.
  */
-final class RestoreJob implements BackupContent, AutoCloseable {
+final class RestoreJob implements BackupVisitor, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RestoreJob.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final Duration PUBLISHING_PATIENCE = Duration.ofMinutes(5);
@@ -92,7 +92,7 @@ final class RestoreJob implements BackupContent, AutoCloseable {
   }
 
   @Override
-  public void heading(BackupHeader heading) throws IOException {
+  public void onHeader(BackupHeader heading) throws IOException {
     Cluster cluster = cluster(heading.cluster());
     skipIds(cluster, heading.cluster());
     RestorePlan plan = RestorePlan.of(cluster, heading, request);
@@ -187,7 +187,7 @@ final class RestoreJob implements BackupContent, AutoCloseable {
   }
 
   @Override
-  public void batches(int topicIndex, int partition, ByteBuffer batches) throws IOException {
+  public void onBatches(int topicIndex, int partition, ByteBuffer batches) throws IOException {
     Optional<Topic> restored = target().plan().topics().get(topicIndex);
     if (restored.isEmpty()) {
       return;
@@ -196,7 +196,7 @@ final class RestoreJob implements BackupContent, AutoCloseable {
     int group = topic.groupOfPartition().get(partition);
     boolean isFirst = create(topic, partition, batches.getLong(batches.position()));
     List<AppendAt> appends = new ArrayList<>();
-    for (RecordBatch batch : RecordBatches.in(batches)) {
+    for (RecordBatch batch : RecordBatches.iterate(batches)) {
       if (appends.size() == COMMANDS_PER_ENTRY) {
         target().entries().apply(group, appends);
         appends = new ArrayList<>();
@@ -212,7 +212,7 @@ final class RestoreJob implements BackupContent, AutoCloseable {
   }
 
   @Override
-  public void ids(int topicIndex, int partition, ByteBuffer bytes) throws IOException {
+  public void onIds(int topicIndex, int partition, ByteBuffer bytes) throws IOException {
     Topic topic = target().plan().topics().get(topicIndex).orElse(null);
     if (topic == null) {
       return;
@@ -252,7 +252,7 @@ final class RestoreJob implements BackupContent, AutoCloseable {
   }
 
   @Override
-  public void group(GroupCommits group) throws IOException {
+  public void onGroup(GroupCommits group) throws IOException {
     if (request.restoresCommits()) {
       target().commits().commit(group);
     }

@@ -113,7 +113,7 @@ record RestorePlan(List<Optional<Topic>> topics) {
             from.retentionHours(),
             from.retentionBytes(),
             from.segmentBytes(),
-            find(Compression.values(), Compression::text, from.compression()),
+            find(Compression.values(), Compression::configName, from.compression()),
             find(CleanupPolicy.values(), CleanupPolicy::text, from.cleanupPolicy()),
             from.maxRecordBytes(),
             find(TimestampType.values(), TimestampType::text, from.timestampType()));

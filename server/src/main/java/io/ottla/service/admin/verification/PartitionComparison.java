@@ -5,7 +5,7 @@ import io.ottla.service.admin.verification.ClusterCheck.PartitionCheck;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.SegmentSource;
 import io.ottla.state.partition.SegmentSource.Layout;
-import io.ottla.storage.segment.DamagedRange;
+import io.ottla.storage.segment.CorruptRange;
 import io.ottla.storage.segment.SegmentDigest;
 import io.ottla.storage.segment.SegmentSummary;
 import java.io.IOException;
@@ -188,18 +188,19 @@ final class PartitionComparison {
       return;
     }
     digests.forEach(
-        (broker, digest) -> digest.damage().forEach(range -> damaged.add(damage(broker, range))));
+        (broker, digest) ->
+            digest.corruptRanges().forEach(range -> damaged.add(damage(broker, range))));
     long from = Math.max(startOffset, shared.upTo.baseOffset());
     comparedOffsets += Math.max(0, Math.min(endOffset, shared.nextOffset) - from);
     bytes += shared.upTo.sizeBytes();
     differing.addAll(shared.sizesFit ? odd(digests) : digests.keySet());
   }
 
-  private Damage damage(int broker, DamagedRange range) {
+  private Damage damage(int broker, CorruptRange range) {
     return new Damage(
         broker,
-        Path.of(layouts.get(broker).directory(), range.place().fileName()),
-        range.place().positionBytes(),
+        Path.of(layouts.get(broker).directory(), range.position().fileName()),
+        range.position().positionBytes(),
         range.lengthBytes(),
         range.startOffset(),
         range.nextOffset());

@@ -192,7 +192,7 @@ final class PartitionPull {
     if (leaderEpoch == null) {
       return;
     }
-    Optional<LeaderEpochCache.End> end =
+    Optional<LeaderEpochCache.EpochEndOffset> end =
         leader.endOfEpoch(partition.topicId(), partition.partition(), leaderEpoch);
     if (end.isPresent()) {
       unchecked.remove(partition);

@@ -239,7 +239,7 @@ public final class BatchReader {
         start.topicId(), start.partition(), start.offset(), reading.collector.wantedBytes())) {
       case PartitionRead.Batches read -> {
         int readBytes = read.bytes().remaining();
-        for (RecordBatch batch : RecordBatches.in(read.bytes())) {
+        for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
           if (reading.collector.isFull()) {
             break;
           }

@@ -56,7 +56,7 @@ public final class RecentBatches {
     }
     List<DecodedBatch> read = new ArrayList<>();
     long decodedBytes = 0;
-    for (RecordBatch batch : RecordBatches.in(bytes)) {
+    for (RecordBatch batch : RecordBatches.iterate(bytes)) {
       if (decodedBytes < DECODED_BYTES) {
         read.add(DecodedBatch.of(batch, batch.sizeBytes()));
         decodedBytes += read.getLast().memoryBytes();

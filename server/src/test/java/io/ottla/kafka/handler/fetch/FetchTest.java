@@ -292,7 +292,7 @@ class FetchTest {
 
   private static List<Long> offsets(PartitionData data) {
     List<Long> offsets = new ArrayList<>();
-    for (RecordBatch batch : RecordBatches.in(Records.of(data))) {
+    for (RecordBatch batch : RecordBatches.iterate(Records.of(data))) {
       offsets.add(batch.baseOffset());
     }
     return offsets;

@@ -586,7 +586,7 @@ class ProduceTest {
     PartitionRead read =
         topics.group(topic, 0).leaderReader().orElseThrow().read(topic.id(), 0, 0, 1 << 20);
     List<RecordBatch> batches = new ArrayList<>();
-    RecordBatches.in(((PartitionRead.Batches) read).bytes()).forEach(batches::add);
+    RecordBatches.iterate(((PartitionRead.Batches) read).bytes()).forEach(batches::add);
     return batches;
   }
 

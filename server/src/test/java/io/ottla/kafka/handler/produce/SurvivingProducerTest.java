@@ -249,7 +249,7 @@ class SurvivingProducerTest {
       if (!read.bytes().hasRemaining()) {
         return values;
       }
-      for (RecordBatch batch : RecordBatches.in(read.bytes())) {
+      for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
         for (StoredRecord record : batch.records()) {
           values.add(StandardCharsets.UTF_8.decode(record.value().duplicate()).toString());
         }

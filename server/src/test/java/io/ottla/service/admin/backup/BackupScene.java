@@ -159,7 +159,7 @@ final class BackupScene implements AutoCloseable {
       long offset = range.startOffset();
       while (offset < range.endOffset()) {
         var read = (PartitionRead.Batches) reader.read(topic.id(), partition, offset, 100_000);
-        for (RecordBatch batch : RecordBatches.in(read.bytes())) {
+        for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
           for (StoredRecord record : batch.records()) {
             if (record.offset() >= range.startOffset()) {
               events.put(
@@ -177,7 +177,7 @@ final class BackupScene implements AutoCloseable {
   long firstAppendTimeMs(String cluster, String name) throws IOException {
     Topic topic = cluster(cluster).view().topic(name).orElseThrow();
     var read = (PartitionRead.Batches) reader(cluster, topic, 0).read(topic.id(), 0, 0, 1);
-    return RecordBatch.wrap(read.bytes()).appendTimeMs();
+    return RecordBatch.wrap(read.bytes()).logAppendTimeMs();
   }
 
   PartitionReader.Range range(String cluster, String name, int partition) {

@@ -50,7 +50,7 @@ class DecodedBatchTest {
     ByteBuffer read = ByteBuffer.allocate(bytes);
     batches.forEach(read::put);
     int i = 0;
-    for (RecordBatch batch : RecordBatches.in(read.flip())) {
+    for (RecordBatch batch : RecordBatches.iterate(read.flip())) {
       if (i++ == 7) {
         kept.add(DecodedBatch.of(batch, read.limit()));
       }

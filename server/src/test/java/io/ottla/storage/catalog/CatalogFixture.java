@@ -14,13 +14,16 @@ import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Snapshots for tests, and what the tables must show for them, computed without the catalog. */
-final class Rows {
-  static final UUID CLUSTER = new UUID(0xC, 1);
-  static final long AT = Instant.parse("2026-01-02T03:04:05.678Z").toEpochMilli();
-  static final String AT_TEXT = "2026-01-02T03:04:05.678Z";
+/**
+ * Builds catalog snapshots for tests and computes the expected table contents independently of
+ * {@link Catalog}.
+ */
+final class CatalogFixture {
+  static final UUID CLUSTER_ID = new UUID(0xC, 1);
+  static final long CREATED_AT_MS = Instant.parse("2026-01-02T03:04:05.678Z").toEpochMilli();
+  static final String CREATED_AT_TEXT = "2026-01-02T03:04:05.678Z";
 
-  private static final String SELECT =
+  private static final String SELECT_ALL_TABLES =
       """
       SELECT id, name, num_brokers, replication_factor, log_directory, partitions, retention_policies, created_at
         FROM clusters ORDER BY id;
@@ -48,74 +51,88 @@ final class Rows {
   final List<OffsetCommitmentRow> commits = new ArrayList<>();
 
   static ClusterRow cluster() {
-    return new ClusterRow(CLUSTER, "c1", 3, 3, "c1", 3, 168, AT);
+    return new ClusterRow(CLUSTER_ID, "c1", 3, 3, "c1", 3, 168, CREATED_AT_MS);
   }
 
-  Rows broker(int id, String state) {
-    brokers.add(new BrokerRow(id, CLUSTER, "127.0.0.1", 8080, state, "c1/broker-" + id, AT));
+  CatalogFixture broker(int id, String state) {
+    brokers.add(
+        new BrokerRow(id, CLUSTER_ID, "127.0.0.1", 8080, state, "c1/broker-" + id, CREATED_AT_MS));
     return this;
   }
 
-  Rows topic(UUID id, String name, int partitionCount) {
+  CatalogFixture topic(UUID id, String name, int partitionCount) {
     topics.add(
         new TopicRow(
-            id, CLUSTER, name, false, partitionCount, 0.5, -1, 4096, "lz4", "delete", 1000, AT));
+            id,
+            CLUSTER_ID,
+            name,
+            false,
+            partitionCount,
+            0.5,
+            -1,
+            4096,
+            "lz4",
+            "delete",
+            1000,
+            CREATED_AT_MS));
     for (int p = 0; p < partitionCount; p++) {
       partition(id, p, 1 + p % 3);
     }
     return this;
   }
 
-  Rows partition(UUID topic, int partition, int leader) {
+  /** Adds a partition; a {@code leader} of 0 means that it has no leader. */
+  CatalogFixture partition(UUID topicId, int partition, int leader) {
     OptionalInt broker = leader == 0 ? OptionalInt.empty() : OptionalInt.of(leader);
-    partitions.add(new PartitionRow(topic, partition, broker, List.of(1, 2, 3), AT));
+    partitions.add(new PartitionRow(topicId, partition, broker, List.of(1, 2, 3), CREATED_AT_MS));
     return this;
   }
 
-  Rows producer(long id, String name) {
-    producers.add(new ProducerRow(id, CLUSTER, name, AT));
+  CatalogFixture producer(long id, String name) {
+    producers.add(new ProducerRow(id, CLUSTER_ID, name, CREATED_AT_MS));
     return this;
   }
 
-  Rows consumer(long id, String group) {
-    consumers.add(new ConsumerRow(id, CLUSTER, group, AT));
+  CatalogFixture consumer(long id, String group) {
+    consumers.add(new ConsumerRow(id, CLUSTER_ID, group, CREATED_AT_MS));
     return this;
   }
 
-  Rows group(String group, String member, UUID topic, int partition, long offset) {
+  /** Adds a consumer group row; a null member or a negative offset is stored as SQL NULL. */
+  CatalogFixture group(String group, String member, UUID topicId, int partition, long offset) {
     groups.add(
         new ConsumerGroupRow(
             group,
             Optional.ofNullable(member),
-            topic,
+            topicId,
             partition,
             offset < 0 ? OptionalLong.empty() : OptionalLong.of(offset),
-            AT));
+            CREATED_AT_MS));
     return this;
   }
 
-  Rows commit(String group, UUID topic, int partition, long offset) {
-    commits.add(new OffsetCommitmentRow(group, topic, partition, offset, "note", AT));
+  CatalogFixture commit(String group, UUID topicId, int partition, long offset) {
+    commits.add(new OffsetCommitmentRow(group, topicId, partition, offset, "note", CREATED_AT_MS));
     return this;
   }
 
-  /** A small cluster with a row of every kind. */
-  static Rows small() {
-    UUID liked = new UUID(1, 1);
-    return new Rows()
+  /** Returns a small cluster with at least one row in every table. */
+  static CatalogFixture small() {
+    UUID likedTopicId = new UUID(1, 1);
+    return new CatalogFixture()
         .broker(1, "running")
         .broker(2, "running")
         .broker(3, "stopped")
-        .topic(liked, "liked", 3)
+        .topic(likedTopicId, "liked", 3)
         .topic(new UUID(1, 2), "shared", 1)
         .producer(1, "web-1")
         .consumer(1, "consumer-1")
         .consumer(2, "g1")
-        .group("g1", "2", liked, 0, 17)
-        .group("g1", null, liked, 1, -1)
-        .group("consumer-1", "1", liked, 0, 3)
-        .commit("g1", liked, 0, 17)
-        .commit("consumer-1", liked, 0, 3);
+        .group("g1", "2", likedTopicId, 0, 17)
+        .group("g1", null, likedTopicId, 1, -1)
+        .group("consumer-1", "1", likedTopicId, 0, 3)
+        .commit("g1", likedTopicId, 0, 17)
+        .commit("consumer-1", likedTopicId, 0, 3);
   }
 
   CatalogSnapshot snapshot() {
@@ -123,80 +140,99 @@ final class Rows {
         List.of(cluster()), brokers, topics, partitions, producers, consumers, groups, commits);
   }
 
-  /** What {@link #shown} must say. */
+  /**
+   * Returns the lines that {@link #readTables} must return once this snapshot has been projected.
+   */
   List<String> expected() {
     List<String> lines = new ArrayList<>();
-    lines.add(CLUSTER + "|c1|3|3|c1|3|168.0|" + AT_TEXT);
+    lines.add(CLUSTER_ID + "|c1|3|3|c1|3|168.0|" + CREATED_AT_TEXT);
     lines.addAll(
-        lines(
+        sortedLines(
             brokers,
             BrokerRow::id,
             row ->
-                bar(row.id(), CLUSTER, "127.0.0.1", 8080, row.state(), row.directory(), AT_TEXT)));
+                joinColumns(
+                    row.id(),
+                    CLUSTER_ID,
+                    "127.0.0.1",
+                    8080,
+                    row.state(),
+                    row.directory(),
+                    CREATED_AT_TEXT)));
     lines.addAll(
-        lines(
+        sortedLines(
             topics,
             row -> row.id().toString(),
             row ->
-                bar(row.id(), CLUSTER, row.name(), 0, row.partitions(), 0.5, -1, 4096)
+                joinColumns(row.id(), CLUSTER_ID, row.name(), 0, row.partitions(), 0.5, -1, 4096)
                     + "|lz4|delete|1000|"
-                    + AT_TEXT));
+                    + CREATED_AT_TEXT));
     lines.addAll(
-        lines(
+        sortedLines(
             partitions,
             row -> String.format("%s %09d", row.topicId(), row.partitionNumber()),
             row ->
-                bar(
+                joinColumns(
                     row.topicId(),
                     row.partitionNumber(),
                     row.leaderBrokerId().isPresent() ? row.leaderBrokerId().getAsInt() : "",
                     "[1,2,3]",
-                    AT_TEXT)));
+                    CREATED_AT_TEXT)));
     lines.addAll(
-        lines(producers, ProducerRow::id, row -> bar(row.id(), CLUSTER, row.name(), AT_TEXT)));
+        sortedLines(
+            producers,
+            ProducerRow::id,
+            row -> joinColumns(row.id(), CLUSTER_ID, row.name(), CREATED_AT_TEXT)));
     lines.addAll(
-        lines(consumers, ConsumerRow::id, row -> bar(row.id(), CLUSTER, row.groupName(), AT_TEXT)));
+        sortedLines(
+            consumers,
+            ConsumerRow::id,
+            row -> joinColumns(row.id(), CLUSTER_ID, row.groupName(), CREATED_AT_TEXT)));
     lines.addAll(
-        lines(
+        sortedLines(
             groups,
             row ->
                 String.format("%s %s %09d", row.groupName(), row.topicId(), row.partitionNumber()),
             row ->
-                bar(
+                joinColumns(
                     row.groupName(),
                     row.memberId().orElse(""),
                     row.topicId(),
                     row.partitionNumber(),
                     row.offset().isPresent() ? row.offset().getAsLong() : "",
-                    AT_TEXT)));
+                    CREATED_AT_TEXT)));
     lines.addAll(
-        lines(
+        sortedLines(
             commits,
             row ->
                 String.format("%s %s %09d", row.groupName(), row.topicId(), row.partitionNumber()),
             row ->
-                bar(
+                joinColumns(
                     row.groupName(),
                     row.topicId(),
                     row.partitionNumber(),
                     row.offset(),
                     "note",
-                    AT_TEXT)));
+                    CREATED_AT_TEXT)));
     return lines;
   }
 
-  /** What the tables show, table by table; what SQLite itself finds wrong comes first. */
-  static List<String> shown(Path file) throws Exception {
+  /**
+   * Returns the rows of all tables, preceded by any errors from SQLite's integrity and foreign key
+   * checks.
+   */
+  static List<String> readTables(Path file) throws Exception {
     List<String> lines =
-        SqliteJudge.run(file, "PRAGMA integrity_check; PRAGMA foreign_key_check; " + SELECT);
+        SqliteClient.run(
+            file, "PRAGMA integrity_check; PRAGMA foreign_key_check; " + SELECT_ALL_TABLES);
     return lines.getFirst().equals("ok") ? lines.subList(1, lines.size()) : lines;
   }
 
-  /** The ids that SQLite gave, by what they stand for. */
-  static Map<String, String> givenIds(Path file) throws Exception {
+  /** Returns the row ids that SQLite generated, indexed by each row's table and natural key. */
+  static Map<String, String> generatedIds(Path file) throws Exception {
     Map<String, String> ids = new HashMap<>();
     List<String> lines =
-        SqliteJudge.run(
+        SqliteClient.run(
             file,
             "SELECT 'p ' || topic_id || ' ' || partition_number, id FROM partitions;SELECT 'g ' ||"
                 + " group_name || ' ' || topic_id || ' ' || partition_number, id FROM"
@@ -204,18 +240,18 @@ final class Rows {
                 + " g.partition_number, c.id FROM offset_commitments c JOIN consumer_groups g ON"
                 + " g.id = consumer_group_id;");
     for (String line : lines) {
-      int bar = line.lastIndexOf('|');
-      ids.put(line.substring(0, bar), line.substring(bar + 1));
+      int separatorIndex = line.lastIndexOf('|');
+      ids.put(line.substring(0, separatorIndex), line.substring(separatorIndex + 1));
     }
     return ids;
   }
 
-  private static <R, K extends Comparable<K>> List<String> lines(
-      List<R> rows, Function<R, K> order, Function<R, String> line) {
-    return rows.stream().sorted(Comparator.comparing(order)).map(line).toList();
+  private static <R, K extends Comparable<K>> List<String> sortedLines(
+      List<R> rows, Function<R, K> sortKey, Function<R, String> formatter) {
+    return rows.stream().sorted(Comparator.comparing(sortKey)).map(formatter).toList();
   }
 
-  private static String bar(Object... values) {
+  private static String joinColumns(Object... values) {
     return String.join("|", Stream.of(values).map(String::valueOf).toList());
   }
 }

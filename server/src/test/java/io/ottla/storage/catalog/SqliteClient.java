@@ -18,18 +18,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Somebody who opens the file with a SQL tool: the {@code sqlite3} program in a process of its own
- * if it is on the path, else JDBC.
+ * An independent SQL client for the catalog file. Runs {@code sqlite3} in a separate process if it
+ * is on the PATH, and otherwise uses JDBC.
  */
-final class SqliteJudge {
-  private static final boolean HAS_PROGRAM = hasProgram();
+final class SqliteClient {
+  private static final boolean HAS_CLI = hasCli();
 
-  /** A semicolon, but not the one inside a trigger. */
-  private static final String BETWEEN_STATEMENTS = ";(?! END)";
+  /** Matches a semicolon, except the one that ends a trigger body. */
+  private static final String STATEMENT_SEPARATOR = ";(?! END)";
 
-  private SqliteJudge() {}
+  private SqliteClient() {}
 
-  private static boolean hasProgram() {
+  private static boolean hasCli() {
     for (String directory :
         System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1)) {
       if (Files.isExecutable(Path.of(directory).resolve("sqlite3"))) {
@@ -39,12 +39,15 @@ final class SqliteJudge {
     return false;
   }
 
-  /** Runs statements; each row is a line, its columns between bars, null is nothing. */
+  /**
+   * Runs SQL statements and returns one line per row. Columns are separated by {@code |}, and NULL
+   * is the empty string.
+   */
   static List<String> run(Path file, String sql) throws Exception {
-    return HAS_PROGRAM ? runProgram(file, sql) : runJdbc(file, sql);
+    return HAS_CLI ? runCli(file, sql) : runJdbc(file, sql);
   }
 
-  private static List<String> runProgram(Path file, String sql) throws Exception {
+  private static List<String> runCli(Path file, String sql) throws Exception {
     Process process =
         new ProcessBuilder("sqlite3", "-bail", "-cmd", ".timeout 5000", file.toString(), sql)
             .redirectErrorStream(true)
@@ -61,16 +64,16 @@ final class SqliteJudge {
     try (Connection connection =
             DriverManager.getConnection("jdbc:sqlite:" + CatalogFile.uri(file));
         Statement statement = connection.createStatement()) {
-      for (String one : sql.split(BETWEEN_STATEMENTS, -1)) {
-        if (!one.isBlank() && statement.execute(one)) {
-          collect(statement.getResultSet(), lines);
+      for (String statementSql : sql.split(STATEMENT_SEPARATOR, -1)) {
+        if (!statementSql.isBlank() && statement.execute(statementSql)) {
+          collectRows(statement.getResultSet(), lines);
         }
       }
     }
     return lines;
   }
 
-  private static void collect(ResultSet rows, List<String> lines) throws SQLException {
+  private static void collectRows(ResultSet rows, List<String> lines) throws SQLException {
     while (rows.next()) {
       List<String> columns = new ArrayList<>();
       for (int i = 1; i <= rows.getMetaData().getColumnCount(); i++) {
@@ -81,30 +84,34 @@ final class SqliteJudge {
     }
   }
 
-  /** Runs statements and stays connected, inside the transaction that they began, until closed. */
-  static AutoCloseable hold(Path file, String sql) throws Exception {
-    if (!HAS_PROGRAM) {
+  /**
+   * Runs SQL statements and keeps the transaction that they began open until the returned handle is
+   * closed.
+   */
+  static AutoCloseable holdTransaction(Path file, String sql) throws Exception {
+    if (!HAS_CLI) {
       Connection connection = DriverManager.getConnection("jdbc:sqlite:" + CatalogFile.uri(file));
-      for (String one : sql.split(BETWEEN_STATEMENTS, -1)) {
+      for (String statementSql : sql.split(STATEMENT_SEPARATOR, -1)) {
         try (Statement statement = connection.createStatement()) {
-          statement.execute(one);
+          statement.execute(statementSql);
         }
       }
       return connection;
     }
     Process process =
         new ProcessBuilder("sqlite3", file.toString()).redirectErrorStream(true).start();
-    Writer in = process.outputWriter(UTF_8);
-    in.write(sql + ";\nSELECT 'held';\n");
-    in.flush();
-    BufferedReader out = new BufferedReader(new InputStreamReader(process.getInputStream(), UTF_8));
-    for (String line = out.readLine(); !"held".equals(line); line = out.readLine()) {
+    Writer stdin = process.outputWriter(UTF_8);
+    stdin.write(sql + ";\nSELECT 'held';\n");
+    stdin.flush();
+    BufferedReader stdout =
+        new BufferedReader(new InputStreamReader(process.getInputStream(), UTF_8));
+    for (String line = stdout.readLine(); !"held".equals(line); line = stdout.readLine()) {
       if (line == null || line.contains("rror")) {
-        throw new IOException("sqlite3 said " + line);
+        throw new IOException("sqlite3 failed: " + line);
       }
     }
     return () -> {
-      in.close();
+      stdin.close();
       process.waitFor();
     };
   }

@@ -2,7 +2,7 @@ package io.ottla.storage.log;
 
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.storage.segment.OpenFiles;
+import io.ottla.storage.segment.OpenFileCache;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,31 +12,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Measures how long it takes to restore logs whose active segments are large: with the indexes that
- * a checkpoint left, and without, when every header is walked. A program, not a test.
+ * Measures the time to restore logs with large active segments, first with checkpointed indexes and
+ * then without indexes, which requires scanning every batch header. Run manually through {@code
+ * main}.
  *
- * <p>Arguments: logs, MiB of each, bytes of a record.
+ * <p>Arguments: number of logs, size of each log in MiB, record size in bytes.
  */
-final class RestoreSpeed {
-  private static final Logger LOG = LoggerFactory.getLogger(RestoreSpeed.class);
+final class LogRestoreBenchmark {
+  private static final Logger LOG = LoggerFactory.getLogger(LogRestoreBenchmark.class);
   private static final LogConfig CONFIG =
       new LogConfig(128 << 20, Long.MAX_VALUE, LogConfig.DEFAULT_INDEX_INTERVAL_BYTES);
 
-  private RestoreSpeed() {}
+  private LogRestoreBenchmark() {}
 
   public static void main(String[] arguments) throws IOException {
-    int logs = Integer.parseInt(arguments[0]);
-    long bytes = Long.parseLong(arguments[1]) << 20;
-    String record = "x".repeat(Integer.parseInt(arguments[2]));
+    int logCount = Integer.parseInt(arguments[0]);
+    long logBytes = Long.parseLong(arguments[1]) << 20;
+    String value = "x".repeat(Integer.parseInt(arguments[2]));
     Disk disk = new SystemDisk();
     Path directory = Files.createTempDirectory("restore-speed");
     try {
       List<LogCheckpoint> checkpoints = new ArrayList<>();
-      for (int i = 0; i < logs; i++) {
-        checkpoints.add(fill(disk, directory.resolve("t-" + i), bytes, record));
+      for (int i = 0; i < logCount; i++) {
+        checkpoints.add(populateLog(disk, directory.resolve("t-" + i), logBytes, value));
       }
       measure("with indexes", disk, directory, checkpoints);
-      for (int i = 0; i < logs; i++) {
+      for (int i = 0; i < logCount; i++) {
         for (Path file : disk.list(directory.resolve("t-" + i))) {
           if (file.toString().endsWith("index")) {
             disk.delete(file);
@@ -49,29 +50,30 @@ final class RestoreSpeed {
     }
   }
 
-  private static LogCheckpoint fill(Disk disk, Path directory, long bytes, String record)
+  private static LogCheckpoint populateLog(Disk disk, Path directory, long logBytes, String value)
       throws IOException {
-    try (PartitionLog log = PartitionLog.create(disk, directory, CONFIG, new OpenFiles(1))) {
-      for (int i = 0; log.sizeBytes() < bytes; i++) {
-        log.append(Logs.batch(i, record), 1, i);
+    try (PartitionLog log = PartitionLog.create(disk, directory, CONFIG, new OpenFileCache(1))) {
+      for (int i = 0; log.sizeBytes() < logBytes; i++) {
+        log.append(Logs.batch(i, value), 1, i);
       }
       LogCapture capture = log.capture();
-      capture.force();
+      capture.flush();
       return capture.checkpoint();
     }
   }
 
   private static void measure(
-      String what, Disk disk, Path directory, List<LogCheckpoint> checkpoints) throws IOException {
-    OpenFiles openFiles = new OpenFiles(1_000);
+      String scenario, Disk disk, Path directory, List<LogCheckpoint> checkpoints)
+      throws IOException {
+    OpenFileCache openFiles = new OpenFileCache(1_000);
     long startNanos = System.nanoTime();
     for (int i = 0; i < checkpoints.size(); i++) {
       PartitionLog.restore(disk, directory.resolve("t-" + i), CONFIG, openFiles, checkpoints.get(i))
           .close();
     }
     LOG.info(
-        "restored: {} logs={} millis={}",
-        what,
+        "restored logs: scenario={} logs={} elapsedMs={}",
+        scenario,
         checkpoints.size(),
         (System.nanoTime() - startNanos) / 1_000_000);
   }

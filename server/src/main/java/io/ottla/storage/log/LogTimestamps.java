@@ -1,0 +1,151 @@
+package io.ottla.storage.log;
+
+import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.segment.Segment;
+import io.ottla.storage.segment.SegmentTimestamps;
+import io.ottla.storage.segment.TimestampAndOffset;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** Looks up offsets by timestamp, and timestamps by offset, in a partition log. Thread-safe. */
+public final class LogTimestamps {
+  private final PartitionLog log;
+
+  LogTimestamps(PartitionLog log) {
+    this.log = log;
+  }
+
+  /** A lookup within one segment. */
+  @FunctionalInterface
+  private interface SegmentLookup<T> {
+    Optional<T> apply(SegmentTimestamps timestamps, long startOffset) throws IOException;
+  }
+
+  /**
+   * Returns the offset of the first record whose timestamp is at least {@code timestampMs}, or
+   * empty if there is none.
+   */
+  public OptionalLong offsetForTimestamp(long timestampMs) throws IOException {
+    return findFirstAtOrAfter(timestampMs)
+        .map(result -> OptionalLong.of(result.offset()))
+        .orElse(OptionalLong.empty());
+  }
+
+  /**
+   * Returns the offset and timestamp of the first record whose timestamp is at least {@code
+   * timestampMs}, or empty if there is none.
+   */
+  public Optional<TimestampAndOffset> findFirstAtOrAfter(long timestampMs) throws IOException {
+    return search(
+        timestampMs,
+        (timestamps, startOffset) -> timestamps.findFirstAtOrAfter(timestampMs, startOffset));
+  }
+
+  /**
+   * Returns the offset and timestamp of the first record with the largest timestamp, or empty if
+   * the log is empty.
+   */
+  public Optional<TimestampAndOffset> findMaxTimestamp() throws IOException {
+    long maxTimestampMs = -1;
+    long startOffset = log.startOffset();
+    for (Segment segment : log.currentSegments()) {
+      boolean partiallyTrimmed =
+          segment.baseOffset() < startOffset && startOffset < segment.nextOffset();
+      if (partiallyTrimmed && segment.summary().maxTimestampMs() > maxTimestampMs) {
+        maxTimestampMs = new SegmentTimestamps(segment).maxTimestamp(startOffset);
+      } else if (segment.baseOffset() >= startOffset) {
+        maxTimestampMs = Math.max(maxTimestampMs, segment.summary().maxTimestampMs());
+      }
+    }
+    return findFirstAtOrAfter(maxTimestampMs);
+  }
+
+  /**
+   * Approximates {@link #offsetForTimestamp} from indexes and batch headers, without reading
+   * records. The result lies between the start and end offsets, and is monotonic in the timestamp
+   * as long as the log does not change. Corruption reduces its accuracy.
+   */
+  public OptionalLong estimateOffset(long timestampMs) throws IOException {
+    return searchAsLong(
+        timestampMs,
+        (timestamps, startOffset) -> {
+          long offset;
+          try {
+            offset =
+                timestamps.estimateOffset(timestampMs).orElse(timestamps.segment().nextOffset());
+          } catch (CorruptBatchException e) {
+            offset = timestamps.segment().baseOffset();
+          }
+          return Optional.of(Math.max(startOffset, offset));
+        });
+  }
+
+  /**
+   * Returns the base timestamp of the first batch that ends at or after an offset, or empty if
+   * there is none. Does not read records. Falls back to the segment's first append time if the
+   * batch is corrupt or has no timestamp.
+   */
+  public OptionalLong firstTimestampMs(long fromOffset) throws IOException {
+    return searchAsLong(
+        Long.MIN_VALUE,
+        (timestamps, startOffset) -> {
+          if (timestamps.segment().nextOffset() <= fromOffset) {
+            return Optional.empty();
+          }
+          long firstAppendTimeMs = timestamps.segment().summary().firstAppendTimeMs();
+          try {
+            return timestamps.estimateTimestamp(Math.max(startOffset, fromOffset)).stream()
+                .mapToObj(timeMs -> timeMs < 0 ? firstAppendTimeMs : timeMs)
+                .findAny();
+          } catch (CorruptBatchException e) {
+            return Optional.of(firstAppendTimeMs);
+          }
+        });
+  }
+
+  private OptionalLong searchAsLong(long timestampMs, SegmentLookup<Long> lookup)
+      throws IOException {
+    Optional<Long> result = search(timestampMs, lookup);
+    return result.isPresent() ? OptionalLong.of(result.get()) : OptionalLong.empty();
+  }
+
+  /**
+   * Applies a lookup to each segment whose maximum timestamp is at least {@code timestampMs}, and
+   * returns the first non-empty result.
+   */
+  private <T> Optional<T> search(long timestampMs, SegmentLookup<T> lookup) throws IOException {
+    while (true) {
+      List<Segment> segments = log.currentSegments();
+      try {
+        return search(segments, timestampMs, lookup);
+      } catch (IOException e) {
+        if (segments.equals(log.currentSegments())) {
+          throw e;
+        }
+        // The segment was concurrently trimmed or compacted, so retry the lookup.
+      }
+    }
+  }
+
+  private <T> Optional<T> search(List<Segment> segments, long timestampMs, SegmentLookup<T> lookup)
+      throws IOException {
+    for (Segment segment : segments) {
+      long startOffset = log.startOffset();
+      if (segment.summary().maxTimestampMs() < timestampMs || segment.nextOffset() <= startOffset) {
+        continue;
+      }
+      Optional<T> result =
+          log.repair()
+              .readWithRepair(
+                  segment,
+                  LogRepair.MAX_REPAIR_BYTES,
+                  () -> lookup.apply(new SegmentTimestamps(segment), startOffset));
+      if (result.isPresent()) {
+        return result;
+      }
+    }
+    return Optional.empty();
+  }
+}

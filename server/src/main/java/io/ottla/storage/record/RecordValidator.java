@@ -1,0 +1,129 @@
+package io.ottla.storage.record;
+
+import io.ottla.storage.record.BatchValidationResult.Invalid;
+import io.ottla.storage.record.BatchValidationResult.Reason;
+import io.ottla.storage.record.BatchValidationResult.Valid;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Validates the uncompressed records of a newly produced batch, whose offsets must be consecutive.
+ * Does not allocate per record. Single use; not thread-safe.
+ */
+final class RecordValidator extends RecordFieldReader {
+  /** Marks a record without a timestamp, as in Kafka. */
+  private static final long NO_TIMESTAMP = -1;
+
+  /**
+   * The maximum number of keyless records to report. Clients may resend the records that are not
+   * reported.
+   */
+  private static final int MAX_REPORTED_RECORDS = 1_000;
+
+  private final List<Integer> keylessIndexes = new ArrayList<>();
+  private final long baseTimestampMs;
+  private final BatchValidator.Rules rules;
+  private long maxTimestampMs = NO_TIMESTAMP;
+  private long eventBytes;
+
+  /** Creates a validator for the uncompressed records, which must not be modified afterwards. */
+  RecordValidator(ByteBuffer uncompressed, long baseTimestampMs, BatchValidator.Rules rules) {
+    super(uncompressed);
+    this.baseTimestampMs = baseTimestampMs;
+    this.rules = rules;
+  }
+
+  /** Checks that the input consists of exactly {@code count} valid records. */
+  BatchValidationResult validate(int count) {
+    int index = 0;
+    try {
+      checkRecordCount(count);
+      for (; index < count; index++) {
+        Invalid error = validateRecord(index);
+        if (error != null) {
+          return error;
+        }
+      }
+    } catch (CorruptBatchException e) {
+      return new Invalid(Reason.MALFORMED, List.of(index), e.getMessage());
+    }
+    if (position != end) {
+      String message = end - position + " unexpected bytes after the last record";
+      return new Invalid(Reason.MALFORMED, List.of(), message);
+    }
+    return keylessIndexes.isEmpty()
+        ? new Valid(count, eventBytes)
+        : new Invalid(Reason.KEY_MISSING, List.copyOf(keylessIndexes), "the record has no key");
+  }
+
+  /** Returns the largest timestamp of the validated records, or -1 if none has a timestamp. */
+  long maxTimestampMs() {
+    return maxTimestampMs;
+  }
+
+  private @Nullable Invalid validateRecord(int index) throws CorruptBatchException {
+    int length = readVarint();
+    if (length < 0 || length > end - position) {
+      throw new CorruptBatchException("invalid record length " + length);
+    }
+    int recordEnd = position + length;
+    readByte();
+    long timestampMs = baseTimestampMs + readVarlong();
+    int offsetDelta = readVarint();
+    if (offsetDelta != index) {
+      throw new CorruptBatchException("invalid record offset delta " + offsetDelta);
+    }
+    int keyBytes = skipField();
+    long recordBytes = Math.max(keyBytes, 0) + (long) Math.max(skipField(), 0) + skipHeaders();
+    if (position != recordEnd) {
+      throw new CorruptBatchException("the record does not match its declared length");
+    }
+    if (timestampMs < NO_TIMESTAMP) {
+      return new Invalid(
+          Reason.INVALID_TIMESTAMP, List.of(index), "invalid record timestamp " + timestampMs);
+    }
+    if (keyBytes < 0 && rules.keysRequired() && keylessIndexes.size() < MAX_REPORTED_RECORDS) {
+      keylessIndexes.add(index);
+    }
+    if (recordBytes > rules.maxRecordBytes()) {
+      return new Invalid(
+          Reason.TOO_LARGE,
+          List.of(index),
+          "the record has %d bytes, which exceeds the limit of %d"
+              .formatted(recordBytes, rules.maxRecordBytes()));
+    }
+    maxTimestampMs = Math.max(maxTimestampMs, timestampMs);
+    eventBytes += recordBytes;
+    return null;
+  }
+
+  /** Skips a length-prefixed field and returns its length, which is negative for null. */
+  private int skipField() throws CorruptBatchException {
+    int length = readVarint();
+    if (length > end - position) {
+      throw new CorruptBatchException(
+          "field length %d exceeds the remaining bytes".formatted(length));
+    }
+    position += Math.max(length, 0);
+    return length;
+  }
+
+  /** Skips the headers and returns the total size of their names and values. */
+  private long skipHeaders() throws CorruptBatchException {
+    int count = readVarint();
+    if (count < 0 || count > end - position) {
+      throw new CorruptBatchException("invalid header count " + count);
+    }
+    long headerBytes = 0;
+    for (int i = 0; i < count; i++) {
+      int nameBytes = skipField();
+      if (nameBytes < 0) {
+        throw new CorruptBatchException("a header name is null");
+      }
+      headerBytes += nameBytes + Math.max(skipField(), 0);
+    }
+    return headerBytes;
+  }
+}
