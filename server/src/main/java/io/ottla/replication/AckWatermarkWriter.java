@@ -24,130 +24,147 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a broker's notes up to date. They hold what its replicas have forced, what it knows of the
- * other members, and the checksums of its votes. Thread-safe.
+ * Keeps a broker's ack watermarks up to date on disk. They record the last entry that each local
+ * replica has fsynced, the known progress of the other members, and the checksums of the vote
+ * files. Thread-safe.
  *
- * <p>Under load, a broker writes its notes once per period and forces every tenth write. While
- * nothing happens, it sleeps.
+ * <p>Under load, the watermarks are written once per interval, and every tenth write is fsynced.
+ * The writer sleeps while the broker is idle.
  */
 final class AckWatermarkWriter {
   private static final Logger LOG = LoggerFactory.getLogger(AckWatermarkWriter.class);
-  private static final Duration PERIOD = Duration.ofMillis(100);
-  private static final TermIndex NOWHERE = TermIndex.INITIAL_VALUE;
+  private static final Duration WRITE_INTERVAL = Duration.ofMillis(100);
+  private static final TermIndex NO_ENTRY = TermIndex.INITIAL_VALUE;
 
   private final RaftBrokerConfig config;
-  private final AckWatermarks notes;
-  private final Collection<HostedReplica> hosted;
-  private final VoteGuard votes;
+  private final AckWatermarks watermarks;
+  private final Collection<HostedReplica> replicas;
+  private final VoteGuard voteGuard;
 
-  /** The terms of the votes that are noted, by group. */
-  private final Map<Integer, Long> notedTerms = new ConcurrentHashMap<>();
+  /** The term of the last recorded vote, by group. */
+  private final Map<Integer, Long> recordedVoteTerms = new ConcurrentHashMap<>();
 
   /**
-   * @param hosted a live view of the broker's replicas that take part
+   * Creates a writer that is not yet started.
+   *
+   * @param replicas a live view of the broker's replicas that participate in Raft
    */
   AckWatermarkWriter(
-      RaftBrokerConfig config, AckWatermarks notes, Collection<HostedReplica> hosted) {
+      RaftBrokerConfig config, AckWatermarks watermarks, Collection<HostedReplica> replicas) {
     this.config = config;
-    this.notes = notes;
-    this.hosted = hosted;
-    this.votes = config.network().votes();
+    this.watermarks = watermarks;
+    this.replicas = replicas;
+    this.voteGuard = config.network().voteGuard();
   }
 
   /**
-   * Publishes this broker's notes, and waits for the notes of all brokers that are being started.
+   * Publishes this broker's watermarks, and blocks until all starting brokers have published
+   * theirs.
    */
   void publish() throws IOException {
     List<GroupSpec> specs = config.network().groupsOf(config.brokerId());
     for (GroupSpec spec : specs) {
       long term =
-          VoteFile.read(config.disk(), journal(spec)).map(read -> read.term().orElse(0)).orElse(0L);
-      votes.learn(spec.number(), config.brokerId(), NOWHERE, NOWHERE, term);
+          VoteFile.read(config.disk(), journalDirectory(spec))
+              .map(vote -> vote.term().orElse(0))
+              .orElse(0L);
+      voteGuard.recordProgress(spec.number(), config.brokerId(), NO_ENTRY, NO_ENTRY, term);
     }
-    votes.publish(config.brokerId(), specs, notes.all());
-    votes.awaitPublished();
+    voteGuard.publishWatermarks(config.brokerId(), specs, watermarks.all());
+    voteGuard.awaitWatermarks();
   }
 
-  private Path journal(GroupSpec spec) {
+  private Path journalDirectory(GroupSpec spec) {
     return new ReplicaFiles(config.directory(), spec).journal();
   }
 
-  void start(Consumer<Throwable> onFailed) {
-    notes.every(PERIOD, config.network().activity(), this::newest, onFailed);
+  void start(Consumer<Throwable> onFailure) {
+    watermarks.startPeriodicWrites(
+        WRITE_INTERVAL, config.network().idleTracker(), this::collectWatermarks, onFailure);
   }
 
-  /** Writes the current notes, which are durable when this returns. */
-  void now() throws IOException {
-    notes.now(this::newest);
+  /** Writes the current watermarks, and blocks until they are durable. */
+  void flush() throws IOException {
+    watermarks.flush(this::collectWatermarks);
   }
 
-  private Map<UUID, AckWatermark> newest(Map<UUID, AckWatermark> old) throws IOException {
-    Map<UUID, AckWatermark> changed = new HashMap<>(old);
-    for (HostedReplica each : hosted) {
-      GroupReplica replica = each.replica();
-      Optional<TermIndex> end = replica.forcedEnd();
-      if (end.isPresent()) {
-        learn(replica, end.get());
-        if (isSure(replica)) {
+  private Map<UUID, AckWatermark> collectWatermarks(Map<UUID, AckWatermark> current)
+      throws IOException {
+    Map<UUID, AckWatermark> updated = new HashMap<>(current);
+    for (HostedReplica hosted : replicas) {
+      GroupReplica replica = hosted.replica();
+      Optional<TermIndex> durableEnd = replica.lastDurableEntry();
+      if (durableEnd.isPresent()) {
+        updateVoteGuard(replica, durableEnd.get());
+        if (confirmCaughtUp(replica)) {
           UUID id = replica.spec().id();
-          AckWatermark before = old.getOrDefault(id, AckWatermark.NOTHING);
-          changed.put(id, note(replica, before, end.get()));
+          AckWatermark previous = current.getOrDefault(id, AckWatermark.EMPTY);
+          updated.put(id, nextWatermark(replica, previous, durableEnd.get()));
         }
       }
     }
-    return changed;
+    return updated;
   }
 
-  private void learn(GroupReplica replica, TermIndex end) {
-    int number = replica.spec().number();
+  private void updateVoteGuard(GroupReplica replica, TermIndex durableEnd) {
+    int group = replica.spec().number();
     long term = replica.status().term();
     config
         .network()
-        .forcedEnds(replica.spec())
-        .forEach((member, place) -> votes.learn(number, member, place, NOWHERE, 0));
-    votes.learn(number, config.brokerId(), end, replica.committed().orElse(NOWHERE), term);
+        .lastDurableEntries(replica.spec())
+        .forEach(
+            (member, memberEnd) -> voteGuard.recordProgress(group, member, memberEnd, NO_ENTRY, 0));
+    voteGuard.recordProgress(
+        group, config.brokerId(), durableEnd, replica.lastCommittedEntry().orElse(NO_ENTRY), term);
   }
 
   /**
-   * Returns whether the replica's state may be noted. A replica without an earlier note must first
-   * have heard from a leader and applied what was committed then.
+   * Returns whether a watermark may be recorded for the replica. A replica without a previous
+   * watermark must first be contacted by a leader and apply everything committed at that point,
+   * which is then reported to the vote guard.
    */
-  private boolean isSure(GroupReplica replica) {
-    int number = replica.spec().number();
-    if (!votes.isUnsure(config.brokerId(), number)) {
+  private boolean confirmCaughtUp(GroupReplica replica) {
+    int group = replica.spec().number();
+    if (!voteGuard.isUnverified(config.brokerId(), group)) {
       return true;
     }
     if (!replica.status().upToDate()) {
       return false;
     }
-    votes.sure(config.brokerId(), number);
-    LOG.debug("replica has all that was committed: broker={} group={}", config.brokerId(), number);
+    voteGuard.markVerified(config.brokerId(), group);
+    LOG.debug(
+        "replica caught up with all committed entries: broker={} group={}",
+        config.brokerId(),
+        group);
     return true;
   }
 
-  private AckWatermark note(GroupReplica replica, AckWatermark before, TermIndex end)
-      throws IOException {
-    int number = replica.spec().number();
-    AckWatermark note = before.withEnd(AckWatermark.later(before.end(), end));
+  private AckWatermark nextWatermark(
+      GroupReplica replica, AckWatermark previous, TermIndex durableEnd) throws IOException {
+    int group = replica.spec().number();
+    AckWatermark watermark =
+        previous.withLastDurable(AckWatermark.max(previous.lastDurable(), durableEnd));
     long term = replica.status().term();
-    if (note.voteSum().isEmpty() || !Long.valueOf(term).equals(notedTerms.get(number))) {
-      notedTerms.put(number, term); // before the read: a vote that is given meanwhile undoes it
-      Optional<VoteFile.Read> read = VoteFile.read(config.disk(), journal(replica.spec()));
-      if (read.isPresent()) {
-        note = note.withVote(read.get());
+    if (watermark.voteChecksum().isEmpty()
+        || !Long.valueOf(term).equals(recordedVoteTerms.get(group))) {
+      recordedVoteTerms.put(group, term); // before the read, so that a concurrent vote clears it
+      Optional<VoteFile.Summary> vote =
+          VoteFile.read(config.disk(), journalDirectory(replica.spec()));
+      if (vote.isPresent()) {
+        watermark = watermark.withVote(vote.get());
       }
     }
-    return votes.complete(number, note);
+    return voteGuard.completeWatermark(group, watermark);
   }
 
   /**
-   * Called when a replica has voted: has its note written soon. The vote does not wait for its
-   * note, since with a slow disk no election would end in time. Until then, the vote's file is
-   * newer than its note (see {@link VoteFile#mend}).
+   * Schedules a watermark write after a replica has voted. The vote does not wait for the write,
+   * because elections would always time out on a slow disk. Until the write completes, the vote
+   * file is newer than the watermark (see {@link VoteFile#repair}).
    */
-  void voted(GroupSpec spec) {
-    notedTerms.remove(spec.number());
-    config.network().activity().markActive();
-    notes.soon();
+  void onVote(GroupSpec spec) {
+    recordedVoteTerms.remove(spec.number());
+    config.network().idleTracker().markActive();
+    watermarks.flushAsync();
   }
 }

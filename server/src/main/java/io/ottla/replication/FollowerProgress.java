@@ -9,64 +9,70 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * A replica beside the other members of its group, at one moment. Immutable.
+ * A snapshot of a replica's progress relative to the other members of its group. Immutable.
  *
- * @param knowsLeader whether the replica has a leader, which may be itself
- * @param others the status of each other member, by broker
+ * @param local the status of the replica itself
+ * @param hasLeader whether the replica has a known leader, which may be itself
+ * @param peers the status of every other member, by broker id
  */
-record FollowerProgress(
-    ReplicaStatus own, boolean knowsLeader, Map<Integer, ReplicaStatus> others) {
-  /** Looks at a replica, and at what the other members have last said. Never blocks. */
+record FollowerProgress(ReplicaStatus local, boolean hasLeader, Map<Integer, ReplicaStatus> peers) {
+  /** Captures the replica's status and the last reported status of its peers. Does not block. */
   static FollowerProgress of(GroupReplica replica, ClusterNetwork network) {
     int group = replica.spec().number();
-    Map<Integer, ReplicaStatus> others = new TreeMap<>();
+    Map<Integer, ReplicaStatus> peers = new TreeMap<>();
     for (int member : replica.spec().memberBrokerIds()) {
       if (member != replica.brokerId()) {
         Optional<BrokerLink> broker = network.broker(member);
-        others.put(member, broker.map(link -> link.status(group)).orElse(ReplicaStatus.ABSENT));
+        peers.put(member, broker.map(link -> link.status(group)).orElse(ReplicaStatus.ABSENT));
       }
     }
-    return new FollowerProgress(replica.status(), replica.leader().isPresent(), others);
+    return new FollowerProgress(replica.status(), replica.leaderId().isPresent(), peers);
   }
 
-  private Optional<Map.Entry<Integer, ReplicaStatus>> otherLeader() {
-    return others.entrySet().stream().filter(each -> each.getValue().leaderReady()).findAny();
+  private Optional<Map.Entry<Integer, ReplicaStatus>> leaderAmongPeers() {
+    return peers.entrySet().stream().filter(peer -> peer.getValue().leaderReady()).findAny();
   }
 
-  /** Returns whether another member leads, and has applied more than the replica. */
+  /**
+   * Returns whether another member is the leader and has applied more entries than this replica.
+   */
   boolean lagsBehindLeader() {
-    return !own.leaderReady()
-        && otherLeader()
-            .filter(leader -> leader.getValue().appliedIndex() > own.appliedIndex())
+    return !local.leaderReady()
+        && leaderAmongPeers()
+            .filter(leader -> leader.getValue().appliedIndex() > local.appliedIndex())
             .isPresent();
   }
 
-  /** Returns whether the replica has a leader, and all that this leader is known to have. */
-  boolean isInStep() {
-    return knowsLeader && own.upToDate() && !lagsBehindLeader();
+  /** Returns whether the replica has a leader and has caught up with its last reported progress. */
+  boolean isInSync() {
+    return hasLeader && local.upToDate() && !lagsBehindLeader();
   }
 
-  /** Says, for people, why a replica is not {@linkplain #isInStep in step}. */
-  String reason() {
-    return otherLeader().map(this::behind).orElseGet(this::withoutLeader);
+  /**
+   * Returns a human-readable explanation of why the replica is not {@linkplain #isInSync in sync}.
+   */
+  String outOfSyncReason() {
+    return leaderAmongPeers().map(this::describeLag).orElseGet(this::describeMissingLeader);
   }
 
-  private String behind(Map.Entry<Integer, ReplicaStatus> leader) {
+  private String describeLag(Map.Entry<Integer, ReplicaStatus> leader) {
     String cause =
-        !own.stalled().isEmpty() && !own.stalled().equals(StallMonitor.FOLLOWING)
-            ? "this stands still: " + own.stalled()
-            : knowsLeader
-                ? "if it stays so, the leader's entries do not arrive, or do not fit those here"
-                : "the leader does not reach it";
-    return "it has applied %d, and the leader, broker %d, has applied %d; %s"
-        .formatted(own.appliedIndex(), leader.getKey(), leader.getValue().appliedIndex(), cause);
+        !local.stalled().isEmpty() && !local.stalled().equals(StallMonitor.FOLLOWING)
+            ? "stalled: " + local.stalled()
+            : hasLeader
+                ? "if this persists, the leader's entries are not arriving or conflict with"
+                    + " the local journal"
+                : "the leader cannot reach it";
+    return "its applied index is %d, while the leader, broker %d, is at %d; %s"
+        .formatted(local.appliedIndex(), leader.getKey(), leader.getValue().appliedIndex(), cause);
   }
 
-  private String withoutLeader() {
-    var absent = others.keySet().stream().filter(id -> !others.get(id).running()).toList();
-    return (knowsLeader ? "its leader is not ready" : "it knows no leader")
+  private String describeMissingLeader() {
+    var absent = peers.keySet().stream().filter(id -> !peers.get(id).running()).toList();
+    return (hasLeader ? "its leader is not ready" : "it has no known leader")
         + (absent.isEmpty()
-            ? "; all brokers answer, so votes or entries are refused or come too late"
-            : "; brokers " + absent + " do not answer or take no part");
+            ? "; all brokers are responding, so votes or entries are being rejected or"
+                + " arriving too late"
+            : "; brokers " + absent + " are unreachable or not participating");
   }
 }

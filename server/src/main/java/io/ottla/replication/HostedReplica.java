@@ -2,34 +2,38 @@ package io.ottla.replication;
 
 import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.replica.GroupReplica;
-import io.ottla.replication.transport.ReplicaSource.Needed;
+import io.ottla.replication.transport.ReplicaSource.Requirement;
 import java.util.OptionalLong;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /**
- * A replica that takes part in its group, with the object that takes its checkpoints. Immutable.
+ * A replica that participates in its Raft group, together with its checkpoint writer. Immutable.
  */
 record HostedReplica(GroupReplica replica, ReplicaCheckpoints checkpoints) {
   /**
-   * Returns the least index that a checkpoint of this replica needs so that another replica can be
-   * rebuilt from it. The index is -1 if it does not matter. Returns empty while this replica has
-   * less than is needed.
+   * Returns the minimum index that a checkpoint of this replica must cover for another replica to
+   * be rebuilt from it.
+   *
+   * @return the index; -1 if there is no minimum; empty if this replica does not yet meet the
+   *     requirement
    */
-  OptionalLong leastIndexFor(Needed needed) {
+  OptionalLong minCheckpointIndex(Requirement requirement) {
     ReplicaStatus status = replica.status();
-    long least = needed.lost() ? replica.countedUpTo() : -1;
-    TermIndex reached = TermIndex.valueOf(status.term(), status.appliedIndex());
-    boolean isEnough =
+    long minIndex = requirement.mayHaveAckedMore() ? replica.maxCommittableIndex() : -1;
+    TermIndex applied = TermIndex.valueOf(status.term(), status.appliedIndex());
+    boolean isEligible =
         status.running()
-            && (!needed.lost() || status.leaderReady())
-            && status.appliedIndex() >= Math.max(0, least)
-            && needed.isMetBy(reached);
-    return isEnough ? OptionalLong.of(least) : OptionalLong.empty();
+            && (!requirement.mayHaveAckedMore() || status.leaderReady())
+            && status.appliedIndex() >= Math.max(0, minIndex)
+            && requirement.isMetBy(applied);
+    return isEligible ? OptionalLong.of(minIndex) : OptionalLong.empty();
   }
 
-  /** Returns whether this replica has an entry, in its journal or in its newest checkpoint. */
-  boolean has(TermIndex entry) {
-    return entry.getIndex() <= replica.newestCheckpoint().getIndex()
+  /**
+   * Returns whether the entry is in this replica's journal or is covered by its latest checkpoint.
+   */
+  boolean contains(TermIndex entry) {
+    return entry.getIndex() <= replica.latestCheckpoint().getIndex()
         || entry.equals(replica.division().getRaftLog().getTermIndex(entry.getIndex()));
   }
 }

@@ -9,7 +9,7 @@ import io.ottla.replication.replica.GroupReplica;
 import io.ottla.replication.transport.BrokerLink;
 import io.ottla.replication.transport.RaftBrokerConfig;
 import io.ottla.replication.transport.ReplicaSource;
-import io.ottla.replication.transport.ReplicaSource.Needed;
+import io.ottla.replication.transport.ReplicaSource.Requirement;
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.time.Duration;
@@ -18,34 +18,40 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.apache.ratis.server.protocol.TermIndex;
 
-/** The link to a broker in this process, where each call is a method call. Thread-safe. */
+/**
+ * A {@link BrokerLink} to a broker in this process, implemented with direct method calls.
+ * Thread-safe.
+ */
 final class LocalLink implements BrokerLink {
-  /** The time for proving that a source leads. If it is not enough, it is asked again. */
-  private static final Duration PROOF_LIMIT = Duration.ofSeconds(2);
+  /**
+   * Timeout for confirming that a rebuild source is still the leader. The rebuild retries after a
+   * timeout.
+   */
+  private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(2);
 
   private final RaftBroker broker;
   private final RaftBrokerConfig config;
-  private final Map<Integer, HostedReplica> hosted;
+  private final Map<Integer, HostedReplica> replicas;
   private final ReplicaRebuilds rebuilds;
-  private final AckWatermarkWriter keeper;
+  private final AckWatermarkWriter watermarkWriter;
   private final DurableVotes votes;
 
   /**
-   * Creates the link to a broker.
+   * Creates a link to a local broker.
    *
-   * @param hosted a live view of the broker's replicas that take part, by group
+   * @param replicas a live view of the broker's running replicas, by group number
    */
   LocalLink(
       RaftBroker broker,
       RaftBrokerConfig config,
-      Map<Integer, HostedReplica> hosted,
+      Map<Integer, HostedReplica> replicas,
       ReplicaRebuilds rebuilds,
-      AckWatermarkWriter keeper) {
+      AckWatermarkWriter watermarkWriter) {
     this.broker = broker;
     this.config = config;
-    this.hosted = hosted;
+    this.replicas = replicas;
     this.rebuilds = rebuilds;
-    this.keeper = keeper;
+    this.watermarkWriter = watermarkWriter;
     this.votes = new DurableVotes(config.disk());
   }
 
@@ -66,51 +72,53 @@ final class LocalLink implements BrokerLink {
 
   @Override
   public void rebuildLagging(int group) {
-    rebuilds.startLagging(group);
+    rebuilds.startForLag(group);
   }
 
   @Override
-  public void rebuildLost(int group, TermIndex acked) {
-    HostedReplica found = hosted.get(group);
-    if (found != null && !found.has(acked)) {
-      rebuilds.startLost(group);
+  public void rebuildIfMissing(int group, TermIndex acked) {
+    HostedReplica hostedReplica = replicas.get(group);
+    if (hostedReplica != null && !hostedReplica.contains(acked)) {
+      rebuilds.startForDataLoss(group);
     }
   }
 
   @Override
-  public void voted(GroupSpec spec) {
-    keeper.voted(spec);
+  public void onVoted(GroupSpec spec) {
+    watermarkWriter.onVote(spec);
   }
 
   @Override
-  public void forceVote(GroupSpec spec) throws IOException {
+  public void syncVote(GroupSpec spec) throws IOException {
     try {
-      votes.force(spec.number(), broker.files(spec).journal());
+      votes.fsync(spec.number(), broker.files(spec).journal());
     } catch (ClosedByInterruptException e) {
-      throw e; // The election is over and interrupts its voters: the vote does not count.
+      // Ratis interrupts vote requests when the election ends, so this vote does not count.
+      throw e;
     } catch (IOException e) {
-      broker.fail("a vote could not be forced", e);
+      broker.fail("failed to fsync a vote", e);
       throw e;
     }
   }
 
   @Override
-  public Optional<ReplicaSource> source(int group, Needed needed) throws IOException {
-    HostedReplica found = hosted.get(group);
-    if (found == null || broker.hasEnded()) {
+  public Optional<ReplicaSource> openSource(int group, Requirement requirement) throws IOException {
+    HostedReplica hostedReplica = replicas.get(group);
+    if (hostedReplica == null || broker.isTerminated()) {
       return Optional.empty();
     }
-    OptionalLong least = found.leastIndexFor(needed);
-    if (least.isEmpty() || (needed.lost() && !stillLeads(found))) {
+    OptionalLong minIndex = hostedReplica.minCheckpointIndex(requirement);
+    if (minIndex.isEmpty()
+        || (requirement.mayHaveAckedMore() && !confirmLeadership(hostedReplica))) {
       return Optional.empty();
     }
-    Checkpoint checkpoint = broker.checkpointing(found.checkpoints()::pin);
+    Checkpoint checkpoint = broker.callCheckpointTask(hostedReplica.checkpoints()::pin);
     LocalReplicaSource source =
         new LocalReplicaSource(
             config,
             checkpoint,
-            () -> broker.changeCheckpoints(() -> found.checkpoints().unpin(checkpoint)));
-    if (checkpoint.index() >= least.getAsLong() && needed.isMetBy(checkpoint.place())) {
+            () -> broker.runCheckpointTask(() -> hostedReplica.checkpoints().unpin(checkpoint)));
+    if (checkpoint.index() >= minIndex.getAsLong() && requirement.isMetBy(checkpoint.termIndex())) {
       return Optional.of(source);
     }
     source.close();
@@ -118,16 +126,18 @@ final class LocalLink implements BrokerLink {
   }
 
   /**
-   * Returns whether this replica leads, and not only believes so. A lost replica may have acked
-   * entries of a later leader, which this one lacks.
+   * Confirms with the followers that the replica is still the leader. A deposed leader is not a
+   * safe rebuild source: the replica that lost data may have acked entries from a newer leader.
    */
-  private static boolean stillLeads(HostedReplica found) throws IOException {
-    GroupReplica replica = found.replica();
+  private static boolean confirmLeadership(HostedReplica hostedReplica) throws IOException {
+    GroupReplica replica = hostedReplica.replica();
     try {
-      return replica.proof().awaitWithoutLost(replica.status().term(), PROOF_LIMIT);
+      return replica
+          .leadershipConfirmation()
+          .awaitExcludingLostMember(replica.status().term(), CONFIRMATION_TIMEOUT);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IOException("interrupted before the lead was proven", e);
+      throw new IOException("interrupted while confirming leadership", e);
     }
   }
 }

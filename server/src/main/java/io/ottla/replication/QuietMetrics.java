@@ -17,14 +17,14 @@ import org.apache.ratis.util.TimeDuration;
 import org.apache.ratis.util.UncheckedAutoCloseable;
 
 /**
- * An implementation of Ratis' metrics that keeps one of them: the times that forcing a journal
- * took. Ratis' own implementation takes a dozen timings per round that nobody reads. Thread-safe.
+ * A Ratis metrics provider that records only journal fsync latency. The default provider takes a
+ * dozen timings per proposal, which would go unused. Thread-safe.
  *
- * <p>Ratis finds this class through {@code META-INF/services}, and has one instance per process. So
- * the journals of all brokers of a process share their histogram.
+ * <p>Ratis loads this class through {@code META-INF/services} and creates one instance per process,
+ * so all brokers in a process share the histogram.
  */
 public final class QuietMetrics extends MetricRegistries {
-  private static final LongCounter COUNTER =
+  private static final LongCounter NOOP_COUNTER =
       new LongCounter() {
         @Override
         public void inc(long n) {}
@@ -38,7 +38,7 @@ public final class QuietMetrics extends MetricRegistries {
         }
       };
 
-  private static final Timekeeper.Context CONTEXT =
+  private static final Timekeeper.Context NOOP_CONTEXT =
       new Timekeeper.Context() {
         @Override
         public long stop() {
@@ -51,23 +51,23 @@ public final class QuietMetrics extends MetricRegistries {
         }
       };
 
-  private static final Timekeeper TIMER = () -> CONTEXT;
+  private static final Timekeeper NOOP_TIMER = () -> NOOP_CONTEXT;
 
-  private static final Histogram JOURNAL_FORCE_TIMES = Histogram.ofNanos();
+  private static final Histogram JOURNAL_FSYNC_TIMES = Histogram.ofNanos();
 
-  private static final Timekeeper FORCE_TIMER =
+  private static final Timekeeper FSYNC_TIMER =
       () -> {
         long startNanos = System.nanoTime();
         return () -> {
-          long tookNanos = System.nanoTime() - startNanos;
-          JOURNAL_FORCE_TIMES.add(tookNanos);
-          return tookNanos;
+          long elapsedNanos = System.nanoTime() - startNanos;
+          JOURNAL_FSYNC_TIMES.add(elapsedNanos);
+          return elapsedNanos;
         };
       };
 
-  /** The times that forcing the journals of this process took, in nanoseconds. */
-  public static Histogram journalForceTimes() {
-    return JOURNAL_FORCE_TIMES;
+  /** Returns the fsync latency of all journals in this process, in nanoseconds. */
+  public static Histogram journalFsyncTimes() {
+    return JOURNAL_FSYNC_TIMES;
   }
 
   @Override
@@ -111,12 +111,12 @@ public final class QuietMetrics extends MetricRegistries {
   private record Registry(MetricRegistryInfo info) implements RatisMetricRegistry {
     @Override
     public Timekeeper timer(String name) {
-      return name.equals(SegmentedRaftLogMetrics.RAFT_LOG_SYNC_TIME) ? FORCE_TIMER : TIMER;
+      return name.equals(SegmentedRaftLogMetrics.RAFT_LOG_SYNC_TIME) ? FSYNC_TIMER : NOOP_TIMER;
     }
 
     @Override
     public LongCounter counter(String name) {
-      return COUNTER;
+      return NOOP_COUNTER;
     }
 
     @Override

@@ -2,7 +2,7 @@ package io.ottla.replication;
 
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.IoScheduler;
-import io.ottla.replication.ReplicaValidator.Judgement;
+import io.ottla.replication.ReplicaValidator.ValidationResult;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.CheckpointStore;
 import io.ottla.replication.api.FailureListener;
@@ -16,7 +16,7 @@ import io.ottla.replication.journal.AckWatermark;
 import io.ottla.replication.journal.AckWatermarks;
 import io.ottla.replication.rebuild.ReplicaRebuild;
 import io.ottla.replication.rebuild.ReplicaRebuilds;
-import io.ottla.replication.rebuild.ReplicaRebuilds.Unhosted;
+import io.ottla.replication.rebuild.ReplicaRebuilds.RemovedReplica;
 import io.ottla.replication.replica.GroupReplica;
 import io.ottla.replication.transport.BrokerLink;
 import io.ottla.replication.transport.ClusterNetwork;
@@ -46,72 +46,74 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One broker's replicas: one Ratis server with a division for each of its groups. Thread-safe.
+ * Hosts a broker's replicas in one Ratis server, with one Ratis division per group. Thread-safe.
  *
  * <h2>Threads</h2>
  *
- * {@link #start}, {@link #stop} and {@link #crash} may block for seconds. A thread for chores takes
- * checkpoints and balances leaders; each rebuild has a thread of its own.
+ * {@link #start}, {@link #stop} and {@link #crash} may block for seconds. A maintenance thread
+ * takes checkpoints and balances leaders. Each rebuild runs on a dedicated thread.
  *
  * <h2>Failure</h2>
  *
- * The first error of a journal, a state or a checkpoint takes the broker off the network at once
- * and closes it. A call to {@link #close} waits until the broker is closed. Then a new one may be
- * started.
+ * The broker is fail-stop: the first error in a journal, state machine or checkpoint immediately
+ * disconnects it from the network and closes it. {@link #close} waits for that to finish, after
+ * which a new instance may be started.
  */
 public final class RaftBroker implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RaftBroker.class);
-  private static final Duration CHORES_EVERY = Duration.ofMillis(100);
+  private static final Duration MAINTENANCE_INTERVAL = Duration.ofMillis(100);
 
   private final RaftBrokerConfig config;
-  private final IntFunction<ReplicatedState> stateOfGroup;
-  private final FailureListener onFailed;
-  private final IoScheduler chores;
+  private final IntFunction<ReplicatedState> stateFactory;
+  private final FailureListener failureListener;
+  private final IoScheduler maintenanceScheduler;
   private final ReplicaRebuilds rebuilds;
   private final BrokerLink link;
-  private final Map<Integer, HostedReplica> hosted = new ConcurrentHashMap<>();
-  private final AckWatermarks notes;
-  private final AckWatermarkWriter keeper;
-  private final AtomicBoolean ended = new AtomicBoolean();
+  private final Map<Integer, HostedReplica> replicas = new ConcurrentHashMap<>();
+  private final AckWatermarks watermarks;
+  private final AckWatermarkWriter watermarkWriter;
+  private final AtomicBoolean terminated = new AtomicBoolean();
   private volatile boolean stopping;
   private final CountDownLatch closed = new CountDownLatch(1);
   private volatile @Nullable ReplicaServer server;
-  private volatile @Nullable StallMonitor watch;
+  private volatile @Nullable StallMonitor stallMonitor;
 
   private RaftBroker(
       RaftBrokerConfig config,
-      AckWatermarks notes,
-      IntFunction<ReplicatedState> stateOfGroup,
-      FailureListener onFailed) {
+      AckWatermarks watermarks,
+      IntFunction<ReplicatedState> stateFactory,
+      FailureListener failureListener) {
     this.config = config;
-    this.notes = notes;
-    this.keeper = new AckWatermarkWriter(config, notes, hosted.values());
-    this.stateOfGroup = stateOfGroup;
-    this.onFailed = onFailed;
-    this.chores = new IoScheduler("ottla-chores-" + config.brokerId());
-    this.rebuilds = new ReplicaRebuilds(config, new OwnerOfRebuilds());
-    this.link = new LocalLink(this, config, hosted, rebuilds, keeper);
+    this.watermarks = watermarks;
+    this.watermarkWriter = new AckWatermarkWriter(config, watermarks, replicas.values());
+    this.stateFactory = stateFactory;
+    this.failureListener = failureListener;
+    this.maintenanceScheduler = new IoScheduler("ottla-maintenance-" + config.brokerId());
+    this.rebuilds = new ReplicaRebuilds(config, new RebuildCallbacks());
+    this.link = new LocalLink(this, config, replicas, rebuilds, watermarkWriter);
   }
 
   /**
-   * Starts the broker's replicas. A replica whose files have lost something is rebuilt from another
-   * member in the background, and takes part after that.
+   * Starts a broker and its replicas. A replica that has lost data is rebuilt from another member
+   * in the background and joins its group afterwards.
    *
-   * @param stateOfGroup makes the state of a group's replica; called again, for a new instance,
-   *     when a replica is rebuilt
-   * @param onFailed called if this broker must not go on
-   * @throws IOException if the broker cannot start; it is then closed
+   * @param stateFactory creates the state machine for a group number; called again for a new
+   *     instance when a replica is rebuilt
+   * @param failureListener notified of a fatal broker failure
+   * @throws IOException if startup fails, in which case the broker is closed
    */
   public static RaftBroker start(
-      RaftBrokerConfig config, IntFunction<ReplicatedState> stateOfGroup, FailureListener onFailed)
+      RaftBrokerConfig config,
+      IntFunction<ReplicatedState> stateFactory,
+      FailureListener failureListener)
       throws IOException {
     try {
       config.disk().createDirectories(config.directory());
-      AckWatermarks notes =
+      AckWatermarks watermarks =
           AckWatermarks.open(config.disk(), config.directory(), config.brokerId());
-      return start(new RaftBroker(config, notes, stateOfGroup, onFailed), config);
+      return start(new RaftBroker(config, watermarks, stateFactory, failureListener), config);
     } finally {
-      config.network().startEnded(config.brokerId());
+      config.network().onStartupFinished(config.brokerId());
     }
   }
 
@@ -119,18 +121,18 @@ public final class RaftBroker implements AutoCloseable {
     try {
       config.network().join(broker.link);
     } catch (IllegalStateException e) {
-      broker.notes.close();
+      broker.watermarks.close();
       throw e;
     }
     try {
-      broker.keeper.publish();
+      broker.watermarkWriter.publish();
       broker.server = ReplicaServer.start(config, broker::fail);
-      ReplicaRebuild.finishAll(config, broker.notes);
+      ReplicaRebuild.finishAll(config, broker.watermarks);
       for (GroupSpec spec : config.network().groupsOf(config.brokerId())) {
         broker.open(spec);
       }
-      broker.keeper.start(e -> broker.fail("noting what was acked failed", e));
-      broker.startChores();
+      broker.watermarkWriter.start(e -> broker.fail("failed to persist ack watermarks", e));
+      broker.startMaintenance();
       return broker;
     } catch (Throwable e) {
       broker.crash();
@@ -138,88 +140,98 @@ public final class RaftBroker implements AutoCloseable {
     }
   }
 
-  private ReplicaServer started() {
+  private ReplicaServer requireServer() {
     return Objects.requireNonNull(server, "not started");
   }
 
-  private void startChores() {
-    LeadershipTransfer transfer = started().transfer();
+  private void startMaintenance() {
+    LeadershipTransfer transfer = requireServer().transfer();
     LeaderBalancer balancer = new LeaderBalancer(config.network(), transfer);
-    watch = new StallMonitor(config, hosted.values(), chores, rebuilds, transfer, this::fail);
-    watch.start();
-    IdleTracker activity = config.network().activity();
-    Consumer<Throwable> failed = e -> fail("checkpoint failed", e);
-    chores.schedulePeriodic(
-        CHORES_EVERY,
-        activity,
+    stallMonitor =
+        new StallMonitor(
+            config, replicas.values(), maintenanceScheduler, rebuilds, transfer, this::fail);
+    stallMonitor.start();
+    IdleTracker idleTracker = config.network().idleTracker();
+    Consumer<Throwable> onFailure = e -> fail("checkpoint failed", e);
+    maintenanceScheduler.schedulePeriodic(
+        MAINTENANCE_INTERVAL,
+        idleTracker,
         () -> {
-          for (HostedReplica each : hosted.values()) {
-            if (each.replica().isLost()) {
-              rebuild(each.replica().spec().number());
+          for (HostedReplica hosted : replicas.values()) {
+            if (hosted.replica().hasLostData()) {
+              rebuild(hosted.replica().spec().number());
             } else {
-              each.checkpoints().takeIfDue();
+              hosted.checkpoints().takeIfDue();
             }
           }
         },
-        failed);
-    chores.schedulePeriodic(
-        config.settings().balanceEvery(),
-        activity,
-        () -> hosted.values().forEach(each -> balancer.balance(each.replica())),
-        failed);
+        onFailure);
+    maintenanceScheduler.schedulePeriodic(
+        config.settings().leaderBalanceInterval(),
+        idleTracker,
+        () -> replicas.values().forEach(hosted -> balancer.balance(hosted.replica())),
+        onFailure);
   }
 
-  /** Starts a replica, or starts its rebuild if its files have lost something. */
+  /** Validates a replica's files and starts it, or starts a rebuild if it has lost data. */
   private void open(GroupSpec spec) throws IOException {
-    Judgement judged = new ReplicaValidator(config, notes).judge(spec);
-    VoteGuard votes = config.network().votes();
-    Optional<String> loss = judged.loss();
-    if (loss.isEmpty()) {
-      votes.judged(brokerId(), spec.number(), judged.end(), judged.unsure());
-      loss = host(spec, judged.newest());
+    ValidationResult validation = new ReplicaValidator(config, watermarks).validate(spec);
+    VoteGuard voteGuard = config.network().voteGuard();
+    Optional<String> dataLoss = validation.dataLoss();
+    if (dataLoss.isEmpty()) {
+      voteGuard.onReplicaValidated(
+          brokerId(), spec.number(), validation.lastEntry(), validation.unverified());
+      dataLoss = startReplica(spec, validation.latestCheckpoint());
     }
-    loss.ifPresent(
+    dataLoss.ifPresent(
         reason -> {
           LOG.warn(
-              "replica has lost something: broker={} group={} reason={}",
+              "replica has lost data: broker={} group={} reason={}",
               brokerId(),
               spec.number(),
               reason);
-          votes.lost(brokerId(), spec.number());
+          voteGuard.onReplicaLost(brokerId(), spec.number());
           rebuild(spec.number());
         });
   }
 
-  /** Adds a replica to the server. Returns what its state has lost, if it reports a loss. */
-  private Optional<String> host(GroupSpec spec, Optional<Checkpoint> newest) throws IOException {
+  /**
+   * Restores a replica and adds it to the server.
+   *
+   * @return the data loss that the state machine detected, or empty if the replica was started
+   */
+  private Optional<String> startReplica(GroupSpec spec, Optional<Checkpoint> latestCheckpoint)
+      throws IOException {
     GroupReplica replica =
         new GroupReplica(
             brokerId(),
             spec,
             config.disk(),
-            stateOfGroup.apply(spec.number()),
-            config.network().ledGroup(spec.number()),
+            stateFactory.apply(spec.number()),
+            config.network().localGroup(spec.number()),
             config.clock(),
             (id, reason, cause) -> fail(reason, cause));
     boolean isRestored = false;
     try {
-      replica.restore(newest);
+      replica.restore(latestCheckpoint);
       isRestored = true;
     } catch (LostReplicaException e) {
       return Optional.of(e.getMessage());
     } finally {
       if (!isRestored) {
         replica.expectClose();
-        replica.close(); // its state may hold memory that all brokers share
+        // Its state machine may hold memory from a pool shared by all brokers.
+        replica.close();
       }
     }
-    started().add(replica);
+    requireServer().add(replica);
     ReplicaFiles files = files(spec);
-    hosted.put(
+    replicas.put(
         spec.number(),
         new HostedReplica(
-            replica, new ReplicaCheckpoints(replica, store(files), config, files.journal())));
-    config.network().votes().hosted(brokerId(), spec.number());
+            replica,
+            new ReplicaCheckpoints(replica, checkpointStore(files), config, files.journal())));
+    config.network().voteGuard().onReplicaStarted(brokerId(), spec.number());
     return Optional.empty();
   }
 
@@ -227,7 +239,7 @@ public final class RaftBroker implements AutoCloseable {
     return new ReplicaFiles(config.directory(), spec);
   }
 
-  private CheckpointStore store(ReplicaFiles files) {
+  private CheckpointStore checkpointStore(ReplicaFiles files) {
     return new CheckpointStore(config.disk(), files.checkpoints(), files.spec().id());
   }
 
@@ -235,89 +247,102 @@ public final class RaftBroker implements AutoCloseable {
     return config.brokerId();
   }
 
-  /** Returns whether the broker is about to end in good order. */
+  /** Returns whether a graceful shutdown has started. */
   boolean isStopping() {
     return stopping;
   }
 
-  boolean hasEnded() {
-    return ended.get();
-  }
-
-  /** The current status of a group's replica. */
-  public ReplicaStatus status(int group) {
-    HostedReplica found = hosted.get(group);
-    return found == null || ended.get() ? ReplicaStatus.ABSENT : found.replica().status();
+  boolean isTerminated() {
+    return terminated.get();
   }
 
   /**
-   * Returns the age of the newest checkpoint of a group's replica. It is zero while nothing was
-   * applied since, or while the replica is not here.
+   * Returns the status of a group's replica, or {@link ReplicaStatus#ABSENT} if it is not running.
+   */
+  public ReplicaStatus status(int group) {
+    HostedReplica hosted = replicas.get(group);
+    return hosted == null || terminated.get() ? ReplicaStatus.ABSENT : hosted.replica().status();
+  }
+
+  /**
+   * Returns the age of a replica's latest checkpoint, or zero if no entry has been applied since
+   * then or the replica is not running on this broker.
    */
   public Duration checkpointAge(int group) {
-    HostedReplica found = hosted.get(group);
-    return found == null ? Duration.ZERO : found.checkpoints().age();
+    HostedReplica hosted = replicas.get(group);
+    return hosted == null ? Duration.ZERO : hosted.checkpoints().age();
   }
 
-  /** Returns why a group's replica is not in step with a leader, for people; empty if it is. */
-  public Optional<String> whyBehind(int group) {
-    HostedReplica found = hosted.get(group);
-    if (found == null) {
-      return Optional.of("it is rebuilt from another broker");
+  /**
+   * Returns a human-readable reason why a replica is not in sync with a leader, or empty if it is
+   * in sync.
+   */
+  public Optional<String> outOfSyncReason(int group) {
+    HostedReplica hosted = replicas.get(group);
+    if (hosted == null) {
+      return Optional.of("it is being rebuilt from another broker");
     }
-    FollowerProgress now = FollowerProgress.of(found.replica(), config.network());
-    return now.isInStep() ? Optional.empty() : Optional.of(now.reason());
+    FollowerProgress progress = FollowerProgress.of(hosted.replica(), config.network());
+    return progress.isInSync() ? Optional.empty() : Optional.of(progress.outOfSyncReason());
   }
 
-  /** Returns the number of rebuilds of replicas that have begun since the broker's start. */
-  public long rebuildsBegun() {
-    return rebuilds.begun();
+  /** Returns the number of replica rebuilds started since broker startup. */
+  public long rebuildsStarted() {
+    return rebuilds.startedCount();
   }
 
-  /** Returns the number of replicas that are being rebuilt now. */
-  public int rebuildsUnderWay() {
-    return rebuilds.underWay();
+  /** Returns the number of replicas currently being rebuilt. */
+  public int rebuildsInProgress() {
+    return rebuilds.inProgressCount();
   }
 
-  /** Takes a checkpoint of a group's replica now; it is durable when this returns. */
+  /**
+   * Checkpoints a group's replica and blocks until the checkpoint is durable. Does nothing if the
+   * replica is not running.
+   */
   public void checkpoint(int group) throws IOException {
-    HostedReplica found = hosted.get(group);
-    if (found != null) {
-      changeCheckpoints(found.checkpoints()::take);
+    HostedReplica hosted = replicas.get(group);
+    if (hosted != null) {
+      runCheckpointTask(hosted.checkpoints()::take);
     }
   }
 
   /**
-   * Makes sure that no start of a group's replica applies this entry or an earlier one again. The
-   * entry must be applied.
+   * Takes checkpoints so that no restart of the replica replays entries up to and including {@code
+   * index}. Blocks until they are durable.
+   *
+   * @param index the index of an entry that has already been applied
+   * @throws IOException if the replica is being rebuilt, the entry has not been applied, or a
+   *     checkpoint fails
    */
-  public void neverReplay(int group, long index) throws IOException {
-    HostedReplica found = hosted.get(group);
-    if (found == null) {
+  public void preventReplayThrough(int group, long index) throws IOException {
+    HostedReplica hosted = replicas.get(group);
+    if (hosted == null) {
       throw new IOException("group " + group + " is being rebuilt");
     }
-    changeCheckpoints(() -> found.checkpoints().takeBoth(index));
+    runCheckpointTask(() -> hosted.checkpoints().takeUntilBothCover(index));
   }
 
-  void changeCheckpoints(IoScheduler.IoTask change) throws IOException {
-    checkpointing(
+  void runCheckpointTask(IoScheduler.IoTask task) throws IOException {
+    callCheckpointTask(
         () -> {
-          change.run();
+          task.run();
           return null;
         });
   }
 
   /**
-   * Runs the work on the chores thread. An {@code IOException} other than a lost replica fails the
-   * broker, since data must never be forced again after a failure.
+   * Runs a task on the maintenance thread and waits for its result. Any {@code IOException} other
+   * than a {@link LostReplicaException} fails the broker, because a failed fsync must never be
+   * retried.
    */
-  <T> T checkpointing(Callable<T> work) throws IOException {
+  <T> T callCheckpointTask(Callable<T> task) throws IOException {
     try {
-      return chores.call(work);
+      return maintenanceScheduler.call(task);
     } catch (LostReplicaException e) {
       throw e;
     } catch (IOException e) {
-      if (!ended.get()) {
+      if (!terminated.get()) {
         fail("checkpoint failed", e);
       }
       throw e;
@@ -325,57 +350,64 @@ public final class RaftBroker implements AutoCloseable {
   }
 
   /**
-   * Takes a replica out and rebuilds it from another member, in the background. Does nothing if the
-   * group is being rebuilt already.
+   * Stops a replica and rebuilds it from another member in the background. Does nothing if a
+   * rebuild of the group is already in progress.
    */
   void rebuild(int group) {
-    config.network().activity().markActive();
+    config.network().idleTracker().markActive();
     rebuilds.start(group);
   }
 
-  /** The functions of this broker that a rebuild needs. */
-  private final class OwnerOfRebuilds implements ReplicaRebuilds.ReplicaOwner {
+  /** The broker operations that rebuilds use. */
+  private final class RebuildCallbacks implements ReplicaRebuilds.ReplicaOwner {
     @Override
-    public Unhosted unhost(GroupSpec spec) throws IOException {
-      VoteGuard votes = config.network().votes();
-      votes.lost(brokerId(), spec.number());
-      TermIndex acked = votes.mayHaveAcked(spec.number(), brokerId());
-      HostedReplica found = hosted.remove(spec.number());
-      List<Path> owned = chores.call(() -> state(found, spec).ownedDirectories());
-      if (found == null) {
-        return new Unhosted(owned, acked, true);
+    public RemovedReplica removeReplica(GroupSpec spec) throws IOException {
+      VoteGuard voteGuard = config.network().voteGuard();
+      voteGuard.onReplicaLost(brokerId(), spec.number());
+      TermIndex acked = voteGuard.maxAckedEntry(spec.number(), brokerId());
+      HostedReplica hosted = replicas.remove(spec.number());
+      List<Path> ownedDirectories =
+          maintenanceScheduler.call(() -> state(hosted, spec).ownedDirectories());
+      if (hosted == null) {
+        return new RemovedReplica(ownedDirectories, acked, true);
       }
-      found.replica().abandon();
-      found.replica().expectClose();
-      return new Unhosted(
-          owned, AckWatermark.later(started().remove(found.replica()), acked), false);
+      hosted.replica().abandon();
+      hosted.replica().expectClose();
+      return new RemovedReplica(
+          ownedDirectories,
+          AckWatermark.max(requireServer().remove(hosted.replica()), acked),
+          false);
     }
 
     @Override
-    public Optional<String> hostAgain(GroupSpec spec) throws IOException {
-      Optional<Checkpoint> newest = store(files(spec)).newest();
-      TermIndex end = newest.map(Checkpoint::place).orElse(TermIndex.INITIAL_VALUE);
-      new ReplicaValidator(config, notes).mendVote(spec, end);
-      Optional<String> loss = host(spec, newest);
-      if (loss.isEmpty()) {
-        config.network().votes().judged(brokerId(), spec.number(), end, false);
-        config.network().votes().hosted(brokerId(), spec.number());
+    public Optional<String> restartReplica(GroupSpec spec) throws IOException {
+      Optional<Checkpoint> latestCheckpoint = checkpointStore(files(spec)).readLatest();
+      TermIndex lastEntry =
+          latestCheckpoint.map(Checkpoint::termIndex).orElse(TermIndex.INITIAL_VALUE);
+      new ReplicaValidator(config, watermarks).repairRaftMetadata(spec, lastEntry);
+      Optional<String> dataLoss = startReplica(spec, latestCheckpoint);
+      if (dataLoss.isEmpty()) {
+        config
+            .network()
+            .voteGuard()
+            .onReplicaValidated(brokerId(), spec.number(), lastEntry, false);
+        config.network().voteGuard().onReplicaStarted(brokerId(), spec.number());
       }
-      return loss;
+      return dataLoss;
     }
 
     @Override
-    public AckWatermarks notes() {
-      return notes;
+    public AckWatermarks watermarks() {
+      return watermarks;
     }
 
     @Override
     public FileCheck fileCheck(GroupSpec spec, byte[] checkpoint) throws IOException {
-      return state(hosted.get(spec.number()), spec).fileCheck(checkpoint);
+      return state(replicas.get(spec.number()), spec).fileCheck(checkpoint);
     }
 
-    private ReplicatedState state(@Nullable HostedReplica found, GroupSpec spec) {
-      return found == null ? stateOfGroup.apply(spec.number()) : found.replica().state();
+    private ReplicatedState state(@Nullable HostedReplica hosted, GroupSpec spec) {
+      return hosted == null ? stateFactory.apply(spec.number()) : hosted.replica().state();
     }
 
     @Override
@@ -385,13 +417,13 @@ public final class RaftBroker implements AutoCloseable {
 
     @Override
     public TermIndex journalEnd(int group) {
-      HostedReplica found = hosted.get(group);
-      return found == null ? TermIndex.INITIAL_VALUE : found.replica().journalEnd();
+      HostedReplica hosted = replicas.get(group);
+      return hosted == null ? TermIndex.INITIAL_VALUE : hosted.replica().journalEnd();
     }
 
     @Override
-    public boolean hasEnded() {
-      return ended.get();
+    public boolean isTerminated() {
+      return terminated.get();
     }
 
     @Override
@@ -400,38 +432,48 @@ public final class RaftBroker implements AutoCloseable {
     }
   }
 
-  /** Ends the broker cleanly: hands leadership over, takes the last checkpoints and closes. */
+  /** Shuts down gracefully: transfers leadership, takes final checkpoints and closes the broker. */
   public void stop() {
-    handOver();
+    transferAllLeaderships();
     close();
   }
 
-  /** Hands the leadership of a group to another broker. Does nothing if it is not led here. */
-  public void handTo(int group, int broker) {
-    HostedReplica found = hosted.get(group);
-    if (found != null) {
-      started().transfer().handTo(found.replica(), broker);
+  /**
+   * Tries to transfer a group's leadership to the given broker and waits for the attempt to finish.
+   * Does nothing if this broker is not the leader.
+   */
+  public void transferLeadership(int group, int targetBrokerId) {
+    HostedReplica hosted = replicas.get(group);
+    if (hosted != null) {
+      requireServer().transfer().transferTo(hosted.replica(), targetBrokerId);
     }
   }
 
-  /** Hands all leaderships to other brokers, which do not hand them back. */
-  public void handOver() {
+  /**
+   * Tries to transfer the leadership of all groups to other brokers and waits for the attempts to
+   * finish. Marks this broker as stopping, so that leadership is not transferred back.
+   */
+  public void transferAllLeaderships() {
     stopping = true;
-    if (!ended.get()) {
-      try (ExecutorService each = Executors.newVirtualThreadPerTaskExecutor()) {
-        hosted
+    if (!terminated.get()) {
+      try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
+        replicas
             .values()
-            .forEach(found -> each.execute(() -> started().transfer().handOver(found.replica())));
+            .forEach(
+                hosted ->
+                    executor.execute(
+                        () -> requireServer().transfer().transferToAny(hosted.replica())));
       }
     }
   }
 
   /**
-   * Ends the broker as if its machine were lost: leaves the network first and hands nothing over.
+   * Stops the broker as if its machine had failed: disconnects from the network first and does not
+   * transfer leadership.
    */
   public void crash() {
-    if (ended.compareAndSet(false, true)) {
-      leave();
+    if (terminated.compareAndSet(false, true)) {
+      leaveNetwork();
       closeAll();
     } else {
       awaitClosed();
@@ -439,63 +481,63 @@ public final class RaftBroker implements AutoCloseable {
   }
 
   void fail(String reason, @Nullable Throwable cause) {
-    if (ended.compareAndSet(false, true)) {
+    if (terminated.compareAndSet(false, true)) {
       LOG.error("broker failed: broker={} reason={}", brokerId(), reason, cause);
       try {
-        leave();
-        onFailed.failed(brokerId(), reason, cause);
+        leaveNetwork();
+        failureListener.onFailure(brokerId(), reason, cause);
       } catch (RuntimeException | Error e) {
-        // Not thrown to the caller: Ratis closes a replica whose apply throws, and we close it,
-        // too.
-        LOG.error("failure was not told: broker={}", brokerId(), e);
+        // Do not rethrow: Ratis closes a replica whose apply throws, which would race with
+        // closeAll().
+        LOG.error("failed to report broker failure: broker={}", brokerId(), e);
       } finally {
         Thread.ofPlatform().name("ottla-closing-" + brokerId()).start(this::closeAll);
       }
     }
   }
 
-  private void leave() {
-    List<GroupSpec> led =
-        hosted.values().stream()
+  private void leaveNetwork() {
+    List<GroupSpec> leaderGroups =
+        replicas.values().stream()
             .map(HostedReplica::replica)
-            .filter(GroupReplica::isLeading)
+            .filter(GroupReplica::isLeader)
             .map(GroupReplica::spec)
             .toList();
     if (server != null) {
       server.leaveNetwork();
     }
-    hosted.values().forEach(each -> each.replica().abandon());
+    replicas.values().forEach(hosted -> hosted.replica().abandon());
     ClusterNetwork network = config.network();
     network.leave(link);
-    for (GroupSpec spec : led) {
+    for (GroupSpec spec : leaderGroups) {
       Thread.startVirtualThread(
-          () -> FastFailover.begin(network, spec, network.peerId(brokerId())));
+          () -> FastFailover.trigger(network, spec, network.peerId(brokerId())));
     }
   }
 
   private void closeAll() {
     try {
-      hosted.values().forEach(each -> each.replica().expectClose());
-      if (watch != null) {
-        watch.close();
+      replicas.values().forEach(hosted -> hosted.replica().expectClose());
+      if (stallMonitor != null) {
+        stallMonitor.close();
       }
-      chores.close();
+      maintenanceScheduler.close();
       rebuilds.join();
-      hosted.values().forEach(each -> each.replica().expectClose());
+      replicas.values().forEach(hosted -> hosted.replica().expectClose());
       if (server != null) {
         server.close();
       }
     } finally {
-      closeNotes();
+      closeWatermarks();
       closed.countDown();
     }
   }
 
-  private void closeNotes() {
+  private void closeWatermarks() {
     try {
-      notes.close();
+      watermarks.close();
     } catch (IOException e) {
-      LOG.warn("notes did not close cleanly: broker={}", brokerId(), e);
+      LOG.warn("failed to close ack watermarks: broker={}", brokerId(), e);
     }
   }
 
@@ -508,24 +550,24 @@ public final class RaftBroker implements AutoCloseable {
   }
 
   /**
-   * Takes the last checkpoints and closes the broker without handing leadership over. Used at the
-   * end of a whole cluster. If the broker has failed, waits until it is closed.
+   * Takes final checkpoints and closes the broker without transferring leadership. Used when the
+   * entire cluster shuts down. If the broker has already failed, waits until it is closed.
    */
   @Override
   public void close() {
     stopping = true;
-    if (!ended.get()) {
-      for (int group : hosted.keySet()) {
+    if (!terminated.get()) {
+      for (int group : replicas.keySet()) {
         try {
           checkpoint(group);
-        } catch (IOException | RuntimeException e) { // the other groups still get theirs
-          LOG.warn("last checkpoint failed: broker={} group={}", brokerId(), group, e);
+        } catch (IOException | RuntimeException e) { // Continue with the remaining groups.
+          LOG.warn("final checkpoint failed: broker={} group={}", brokerId(), group, e);
         }
       }
       try {
-        keeper.now();
+        watermarkWriter.flush();
       } catch (IOException | RuntimeException e) {
-        LOG.warn("last notes failed: broker={}", brokerId(), e);
+        LOG.warn("failed to persist final ack watermarks: broker={}", brokerId(), e);
       }
     }
     crash();

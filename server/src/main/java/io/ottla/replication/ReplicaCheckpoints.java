@@ -7,7 +7,7 @@ import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicatedState.LostReplicaException;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.replica.GroupReplica;
-import io.ottla.replication.replica.GroupReplica.Captured;
+import io.ottla.replication.replica.GroupReplica.CapturedState;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.replication.transport.RaftBrokerConfig;
 import java.io.IOException;
@@ -30,26 +30,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes one replica's checkpoints and purges its journal behind them. Used by the broker's chores
- * thread only, but any thread may ask for the {@link #age}.
+ * Takes a replica's checkpoints and purges the journal entries that they cover. Confined to the
+ * broker's maintenance thread, except that any thread may call {@link #age}.
  *
- * <p>Two checkpoints are kept. Either must be enough to start from, since one of them may be
- * damaged. So only data older than both is removed: files that neither names, and the journal up to
- * the older one. On a quiet replica, the newest checkpoint is written once more and replaces the
- * older one. Files stay while a rebuild pins a checkpoint that names them.
+ * <p>Two checkpoints are retained. The replica must be able to start from either, since one may be
+ * corrupt. Only data older than both is therefore removed: files that neither references, and the
+ * journal up to the older checkpoint. On an idle replica, a duplicate of the latest checkpoint
+ * replaces the older one. Files are also retained while a rebuild pins a checkpoint that references
+ * them.
  *
  * <p>The journal is not purged past the commit index of the slowest member until it reaches {@link
- * ReplicationSettings#keepForLaggingBytes} or {@link ReplicationSettings#keptEntries}. Then that
- * member is rebuilt.
+ * ReplicationSettings#lagRetentionBytes} or {@link ReplicationSettings#maxRetainedEntries}. After
+ * such a purge, that member has to be rebuilt.
  */
 final class ReplicaCheckpoints {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaCheckpoints.class);
 
-  /** The number of entries whose replay takes some tenths of a second in a new process. */
+  /**
+   * Entry count at which a replay is considered long: a few hundred milliseconds in a new process.
+   */
   private static final int LONG_REPLAY_ENTRIES = 1_000;
 
-  /** A replay is also long with this part of the bytes between two checkpoints. */
-  private static final int LONG_REPLAY_PART = 16;
+  /** A replay is also considered long at the checkpoint interval in bytes divided by this value. */
+  private static final int LONG_REPLAY_BYTES_DIVISOR = 16;
 
   private final GroupReplica replica;
   private final CheckpointStore store;
@@ -57,189 +60,214 @@ final class ReplicaCheckpoints {
   private final Path journal;
   private final ClusterNetwork network;
   private final ReplicationSettings settings;
-  private final Deque<Captured> notYetReleased = new ArrayDeque<>();
-  private final List<Long> pinned = new ArrayList<>();
-  private final int keptEntries;
+  private final Deque<CapturedState> unreleasedCaptures = new ArrayDeque<>();
+  private final List<Long> pinnedIndexes = new ArrayList<>();
+  private final int maxRetainedEntries;
   private long takenAtNanos = System.nanoTime();
 
-  /** The time at which the newest checkpoint was durable, or the replica was restored from it. */
+  /** When the latest checkpoint became durable, or when the replica was restored from it. */
   private volatile long durableAtNanos = takenAtNanos;
 
-  /** The index of the older of the two checkpoints that a start may use; -1 for none. */
-  private long older = -1;
+  /** Index of the older of the two checkpoints usable at startup, or -1 if there is none. */
+  private long previousIndex = -1;
 
-  private long newest;
+  private long latestIndex;
 
-  /** Whether the replica has not been seen up to date since its start. */
+  /** True until the replica is first observed to be up to date after startup. */
   private boolean isReplaying = true;
 
   ReplicaCheckpoints(
-      GroupReplica replica, CheckpointStore store, RaftBrokerConfig broker, Path journal) {
+      GroupReplica replica, CheckpointStore store, RaftBrokerConfig config, Path journal) {
     this.replica = replica;
     this.store = store;
-    this.disk = broker.disk();
+    this.disk = config.disk();
     this.journal = journal;
-    this.network = broker.network();
-    this.settings = broker.settings();
-    int replicas = 0;
+    this.network = config.network();
+    this.settings = config.settings();
+    int replicaCount = 0;
     for (GroupSpec spec : network.groups()) {
-      replicas += spec.memberBrokerIds().size();
+      replicaCount += spec.memberBrokerIds().size();
     }
-    this.keptEntries = settings.keptEntries(replicas);
-    // Files that only an older checkpoint named were removed when the replica was restored.
-    this.newest = replica.newestCheckpoint().getIndex();
+    this.maxRetainedEntries = settings.maxRetainedEntries(replicaCount);
+    // Files referenced only by an older checkpoint were deleted when the replica was restored.
+    this.latestIndex = replica.latestCheckpoint().getIndex();
   }
 
   /**
-   * Takes a checkpoint if enough bytes or entries were journalled since the last one. After some
-   * time, also takes one if anything was journalled or if the newest exists only once. A long
-   * replay ends with one, too.
+   * Takes a checkpoint if any of the following holds.
+   *
+   * <ul>
+   *   <li>Enough bytes or entries have been applied since the last checkpoint.
+   *   <li>The checkpoint interval has elapsed, and there are new entries or the latest checkpoint
+   *       has no duplicate yet.
+   *   <li>A long replay has just finished.
+   * </ul>
    */
   void takeIfDue() throws IOException {
-    boolean full =
-        replica.journalledBytes() >= settings.checkpointEveryBytes()
-            || replica.status().appliedIndex() - newest >= keptEntries / 4;
-    boolean old = System.nanoTime() - takenAtNanos >= settings.checkpointEvery().toNanos();
-    boolean wanted = replica.journalledBytes() > 0 || (newest >= 0 && older < newest);
-    if (hasLongReplayEnded() || full || (old && wanted)) {
+    boolean sizeLimitReached =
+        replica.bytesSinceCapture() >= settings.checkpointIntervalBytes()
+            || replica.status().appliedIndex() - latestIndex >= maxRetainedEntries / 4;
+    boolean intervalElapsed =
+        System.nanoTime() - takenAtNanos >= settings.checkpointInterval().toNanos();
+    boolean needsCheckpoint =
+        replica.bytesSinceCapture() > 0 || (latestIndex >= 0 && previousIndex < latestIndex);
+    if (hasLongReplayEnded() || sizeLimitReached || (intervalElapsed && needsCheckpoint)) {
       try {
         take(true);
       } catch (LostReplicaException e) {
-        LOG.debug("no checkpoint: group={}", replica.spec().number(), e);
+        LOG.debug("checkpoint skipped: group={}", replica.spec().number(), e);
       }
     }
   }
 
   /**
-   * Returns true once, when the replica has caught up after its start and had much to apply. The
-   * time between checkpoints begins anew at each start. So a process that never lives that long
-   * would replay more each time.
+   * Returns true once, when the replica has caught up after a long replay at startup. The
+   * checkpoint interval restarts with the process, so without this trigger a process that keeps
+   * exiting before the interval elapses would replay more each time.
    */
   private boolean hasLongReplayEnded() {
     if (!isReplaying || !replica.status().upToDate()) {
       return false;
     }
     isReplaying = false;
-    return replica.status().appliedIndex() - newest >= LONG_REPLAY_ENTRIES
-        || replica.journalledBytes() >= settings.checkpointEveryBytes() / LONG_REPLAY_PART;
+    return replica.status().appliedIndex() - latestIndex >= LONG_REPLAY_ENTRIES
+        || replica.bytesSinceCapture()
+            >= settings.checkpointIntervalBytes() / LONG_REPLAY_BYTES_DIVISOR;
   }
 
-  /** Returns the age of the newest checkpoint; zero while nothing was applied since. */
+  /** Returns the age of the latest checkpoint, or zero if no entry has been applied since. */
   Duration age() {
-    return replica.journalledBytes() == 0
+    return replica.bytesSinceCapture() == 0
         ? Duration.ZERO
         : Duration.ofNanos(System.nanoTime() - durableAtNanos);
   }
 
-  /** Takes a checkpoint of the current state, unless the newest one covers it already. */
+  /** Checkpoints the current state, unless the latest checkpoint already covers it. */
   void take() throws IOException {
     take(false);
   }
 
-  /** Takes checkpoints until both that are kept include this entry, which must be applied. */
-  void takeBoth(long index) throws IOException {
-    for (int i = 0; i < 2 && older < index; i++) {
+  /**
+   * Takes checkpoints until both retained ones cover the given entry, which must already be
+   * applied.
+   */
+  void takeUntilBothCover(long index) throws IOException {
+    for (int i = 0; i < 2 && previousIndex < index; i++) {
       take(true);
     }
-    if (older < index) {
-      throw new LostReplicaException("entry " + index + " is not applied");
+    if (previousIndex < index) {
+      throw new LostReplicaException("entry " + index + " has not been applied");
     }
   }
 
   /**
-   * @param again whether to write the newest checkpoint once more if nothing was applied since
+   * Takes a checkpoint, then removes obsolete files and journal entries.
+   *
+   * @param duplicateIfUnchanged whether to write a duplicate of the latest checkpoint if no entry
+   *     has been applied since
    */
-  private void take(boolean again) throws IOException {
-    Captured captured = replica.capture();
+  private void take(boolean duplicateIfUnchanged) throws IOException {
+    CapturedState captured = replica.capture();
     takenAtNanos = System.nanoTime();
-    long index = captured.at().getIndex();
-    if (index > newest || (again && index >= 0)) {
+    long index = captured.termIndex().getIndex();
+    if (index > latestIndex || (duplicateIfUnchanged && index >= 0)) {
       captured.capture().force();
       Checkpoint checkpoint =
           new Checkpoint(
               replica.spec().id(),
-              captured.at().getTerm(),
+              captured.termIndex().getTerm(),
               index,
               captured.capture().files(),
               ByteBuffer.wrap(captured.capture().state()));
-      if (index > newest) {
+      if (index > latestIndex) {
         store.write(checkpoint);
       } else {
-        store.writeAgain(checkpoint);
+        store.writeDuplicate(checkpoint);
       }
-      replica.checkpointed(captured.at());
+      replica.onCheckpointDurable(captured.termIndex());
       durableAtNanos = System.nanoTime();
-      older = newest;
-      newest = index;
-      store.keep(older, newest);
-      notYetReleased.add(captured);
-      LOG.debug("checkpoint: group={} at={}", replica.spec().number(), captured.at());
+      previousIndex = latestIndex;
+      latestIndex = index;
+      store.retainOnly(previousIndex, latestIndex);
+      unreleasedCaptures.add(captured);
+      LOG.debug(
+          "checkpoint written: group={} at={}", replica.spec().number(), captured.termIndex());
     }
-    release();
-    purge();
-  }
-
-  /** Takes a checkpoint, and keeps its files and the journal behind it until {@link #unpin}. */
-  Checkpoint pin() throws IOException {
-    take();
-    Optional<Checkpoint> checkpoint = newestOnDisk();
-    if (checkpoint.isEmpty()) {
-      // Damaged on disk: it no longer counts, and the next one takes its place.
-      newest = older < newest ? older : -1;
-      take();
-      checkpoint = newestOnDisk();
-    }
-    pinned.add(
-        checkpoint.orElseThrow(() -> new IOException("nothing applied, or damaged")).index());
-    return checkpoint.get();
-  }
-
-  private Optional<Checkpoint> newestOnDisk() throws IOException {
-    return store.newest().filter(found -> found.index() == newest);
-  }
-
-  void unpin(Checkpoint checkpoint) throws IOException {
-    pinned.remove(checkpoint.index());
-    release();
+    releaseObsoleteFiles();
+    purgeJournal();
   }
 
   /**
-   * Returns the index of the oldest checkpoint that a start or a rebuild may use. Nobody needs
-   * older data.
+   * Takes a checkpoint and retains its files and the journal entries after it until {@link #unpin}.
    */
-  private long neededFrom() {
-    long from = older;
-    for (long index : pinned) {
-      from = Math.min(from, index);
+  Checkpoint pin() throws IOException {
+    take();
+    Optional<Checkpoint> checkpoint = readLatest();
+    if (checkpoint.isEmpty()) {
+      // The latest checkpoint is corrupt on disk. Disregard it and take a replacement.
+      latestIndex = previousIndex < latestIndex ? previousIndex : -1;
+      take();
+      checkpoint = readLatest();
     }
-    return from;
+    pinnedIndexes.add(
+        checkpoint
+            .orElseThrow(
+                () ->
+                    new IOException(
+                        "no checkpoint to pin: no entry has been applied, or the checkpoint is corrupt"))
+            .index());
+    return checkpoint.get();
   }
 
-  private void release() throws IOException {
-    long from = neededFrom();
-    while (!notYetReleased.isEmpty() && notYetReleased.peek().at().getIndex() <= from) {
-      notYetReleased.remove().capture().durable();
+  private Optional<Checkpoint> readLatest() throws IOException {
+    return store.readLatest().filter(checkpoint -> checkpoint.index() == latestIndex);
+  }
+
+  void unpin(Checkpoint checkpoint) throws IOException {
+    pinnedIndexes.remove(checkpoint.index());
+    releaseObsoleteFiles();
+  }
+
+  /**
+   * Returns the index of the oldest checkpoint that a restart or rebuild may use. Older data can be
+   * removed.
+   */
+  private long oldestRequiredIndex() {
+    long oldestIndex = previousIndex;
+    for (long index : pinnedIndexes) {
+      oldestIndex = Math.min(oldestIndex, index);
+    }
+    return oldestIndex;
+  }
+
+  private void releaseObsoleteFiles() throws IOException {
+    long oldestIndex = oldestRequiredIndex();
+    while (!unreleasedCaptures.isEmpty()
+        && unreleasedCaptures.peek().termIndex().getIndex() <= oldestIndex) {
+      unreleasedCaptures.remove().capture().releaseObsoleteFiles();
     }
   }
 
-  private void purge() throws IOException {
+  private void purgeJournal() throws IOException {
     RaftServer.Division division = replica.division();
     if (!division.getRaftLog().isOpened()) {
       return;
     }
-    long upTo = neededFrom();
-    RaftLog kept = division.getRaftLog();
-    if (journalBytes() < settings.keepForLaggingBytes()
-        && kept.getNextIndex() - kept.getStartIndex() <= keptEntries) {
-      upTo = Math.min(upTo, slowestCommit(division));
+    long purgeIndex = oldestRequiredIndex();
+    RaftLog raftLog = division.getRaftLog();
+    if (journalBytes() < settings.lagRetentionBytes()
+        && raftLog.getNextIndex() - raftLog.getStartIndex() <= maxRetainedEntries) {
+      purgeIndex = Math.min(purgeIndex, minCommitIndex(division));
     }
-    // A leader must know the entry before the first one that it sends, so one more is kept.
-    if (upTo > 1) {
-      var _ = kept.purge(upTo - 1);
+    // Retain one extra entry: a leader needs the entry preceding the first one that it sends.
+    if (purgeIndex > 1) {
+      var _ = raftLog.purge(purgeIndex - 1);
     }
   }
 
-  /** Returns the size of the journal. The engine may purge or rename files meanwhile. */
+  /**
+   * Returns the total size of the journal segments. Ratis may purge or rename them concurrently.
+   */
   private long journalBytes() throws IOException {
     long bytes = 0;
     for (Path path : disk.list(journal)) {
@@ -247,23 +275,23 @@ final class ReplicaCheckpoints {
         try {
           bytes += disk.sizeBytes(path);
         } catch (NoSuchFileException e) {
-          LOG.debug("journal file is gone: {}", path);
+          LOG.debug("journal segment no longer exists: path={}", path);
         }
       }
     }
     return bytes;
   }
 
-  /** Returns the lowest commit index known of any member; -1 if a member was never heard of. */
-  private long slowestCommit(RaftServer.Division division) {
-    Map<RaftPeerId, Long> known = new HashMap<>();
+  /** Returns the lowest commit index among the members, or -1 if a member has not reported one. */
+  private long minCommitIndex(RaftServer.Division division) {
+    Map<RaftPeerId, Long> commitIndexes = new HashMap<>();
     for (CommitInfoProto info : division.getCommitInfos()) {
-      known.put(RaftPeerId.valueOf(info.getServer().getId()), info.getCommitIndex());
+      commitIndexes.put(RaftPeerId.valueOf(info.getServer().getId()), info.getCommitIndex());
     }
-    long slowest = Long.MAX_VALUE;
+    long minIndex = Long.MAX_VALUE;
     for (int member : replica.spec().memberBrokerIds()) {
-      slowest = Math.min(slowest, known.getOrDefault(network.peerId(member), -1L));
+      minIndex = Math.min(minIndex, commitIndexes.getOrDefault(network.peerId(member), -1L));
     }
-    return slowest;
+    return minIndex;
   }
 }

@@ -3,8 +3,8 @@ package io.ottla.replication;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.Uninterruptibles;
 import io.ottla.replication.api.ReplicaFiles;
-import io.ottla.replication.journal.JournalNames;
-import io.ottla.replication.replica.DivisionClose;
+import io.ottla.replication.journal.JournalSyncer;
+import io.ottla.replication.replica.DivisionCloser;
 import io.ottla.replication.replica.GroupReplica;
 import io.ottla.replication.transport.LeadershipTransfer;
 import io.ottla.replication.transport.LinkRpc;
@@ -34,64 +34,62 @@ import org.apache.ratis.util.JvmPauseMonitor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * A broker's Ratis server, to which replicas are added and from which they are removed.
- * Thread-safe.
- */
+/** Wraps a broker's Ratis server, and adds and removes its replicas. Thread-safe. */
 final class ReplicaServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaServer.class);
 
-  private static final long WAKE_EVERY_MILLIS = 2;
+  private static final long CLOSE_POLL_INTERVAL_MS = 2;
 
   private final RaftBrokerConfig config;
   private final RaftServer server;
   private final LeadershipTransfer transfer;
-  private final Map<RaftGroupId, GroupReplica> starting;
+  private final Map<RaftGroupId, GroupReplica> startingReplicas;
   private final ClientId clientId = ClientId.randomId();
   private final AtomicLong callId = new AtomicLong();
 
   private ReplicaServer(
-      RaftBrokerConfig config, RaftServer server, Map<RaftGroupId, GroupReplica> starting) {
+      RaftBrokerConfig config, RaftServer server, Map<RaftGroupId, GroupReplica> startingReplicas) {
     this.config = config;
     this.server = server;
-    this.starting = starting;
+    this.startingReplicas = startingReplicas;
     this.transfer = new LeadershipTransfer(server, config.network());
   }
 
   /**
-   * Starts the server without any replica.
+   * Starts a server with no replicas.
    *
-   * @param onError called with a reason and the error when one of Ratis' threads ends with an
-   *     {@code Error}
+   * @param onError called with a reason and the cause when a Ratis thread terminates with an {@code
+   *     Error}
    */
   static ReplicaServer start(RaftBrokerConfig config, BiConsumer<String, Throwable> onError)
       throws IOException {
-    Path raft = ReplicaFiles.raft(config.directory());
-    config.disk().createDirectories(raft);
-    // While it is built, a Ratis server adds every group that it finds in its storage directory. We
-    // must judge the replicas first, so the server learns its real directory only afterwards.
+    Path raftDirectory = ReplicaFiles.raft(config.directory());
+    config.disk().createDirectories(raftDirectory);
+    // While being built, a Ratis server loads every group in its storage directory. Replicas must
+    // be validated first, so build it with a placeholder and set the real directory afterwards.
     RaftProperties properties =
         RaftSettings.properties(config.settings(), config.directory().resolve("no-raft-yet"));
-    Map<RaftGroupId, GroupReplica> starting = new ConcurrentHashMap<>();
+    Map<RaftGroupId, GroupReplica> startingReplicas = new ConcurrentHashMap<>();
     RaftServer server =
         RaftServer.newBuilder()
             .setServerId(config.network().peerId(config.brokerId()))
             .setProperties(properties)
             .setParameters(LinkRpcType.parameters(config.network()))
-            .setStateMachineRegistry(starting::get)
-            .setThreadGroup(new EngineThreads(config.brokerId(), onError))
+            .setStateMachineRegistry(startingReplicas::get)
+            .setThreadGroup(new RatisThreadGroup(config.brokerId(), onError))
             .build();
-    RaftSettings.setStorage(properties, raft);
+    RaftSettings.setStorage(properties, raftDirectory);
     server.start();
-    if (config.network().activity() != IdleTracker.ALWAYS_ACTIVE) {
+    if (config.network().idleTracker() != IdleTracker.ALWAYS_ACTIVE) {
       stopPauseMonitor(server);
     }
-    return new ReplicaServer(config, server, starting);
+    return new ReplicaServer(config, server, startingReplicas);
   }
 
   /**
-   * Stops the thread with which Ratis deposes its leaders after a pause of the process. In one
-   * process, all members pause together, so nobody else was elected. Ratis has no setting for this.
+   * Stops the Ratis thread that makes leaders step down after a JVM pause. Members in the same
+   * process pause together, so no other leader can have been elected. Ratis has no setting for
+   * this.
    */
   private static void stopPauseMonitor(RaftServer server) {
     try {
@@ -99,7 +97,8 @@ final class ReplicaServer implements AutoCloseable {
       monitor.setAccessible(true);
       ((JvmPauseMonitor) monitor.get(server)).stop();
     } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("this version of Ratis has no pauseMonitor to stop", e);
+      throw new IllegalStateException(
+          "unsupported Ratis version: cannot access field pauseMonitor", e);
     }
   }
 
@@ -107,19 +106,21 @@ final class ReplicaServer implements AutoCloseable {
     return transfer;
   }
 
-  /** Adds a replica, which takes part from now on. Closes the replica if it cannot be added. */
+  /**
+   * Adds a replica, which then participates in its group. Closes the replica if it cannot be added.
+   */
   void add(GroupReplica replica) throws IOException {
     RaftGroup group = config.network().raftGroup(replica.spec());
     ReplicaFiles files = new ReplicaFiles(config.directory(), replica.spec());
-    boolean format = !config.disk().exists(files.raftGroup());
-    starting.put(group.getGroupId(), replica);
+    boolean needsFormat = !config.disk().exists(files.raftGroup());
+    startingReplicas.put(group.getGroupId(), replica);
     try {
-      manage(
+      execute(
           GroupManagementRequest.newAdd(
-              clientId, server.getId(), callId.incrementAndGet(), group, format));
-      if (format) {
-        // Ratis forces files, but never the names of their directories.
-        JournalNames.forcePlace(config.disk(), files.journal());
+              clientId, server.getId(), callId.incrementAndGet(), group, needsFormat));
+      if (needsFormat) {
+        // Ratis fsyncs files but not the directories that contain them.
+        JournalSyncer.syncDirectories(config.disk(), files.journal());
       }
       rpc().open(group.getGroupId(), replica);
     } catch (IOException e) {
@@ -127,35 +128,36 @@ final class ReplicaServer implements AutoCloseable {
       replica.close();
       throw e;
     } finally {
-      starting.remove(group.getGroupId());
+      startingReplicas.remove(group.getGroupId());
     }
   }
 
   /**
-   * Closes a replica but keeps its files. Returns the last entry that the replica can have acked.
+   * Closes a replica without deleting its files, and returns the last entry that it may have acked.
    */
   TermIndex remove(GroupReplica replica) throws IOException {
     RaftGroupId group = RaftGroupId.valueOf(replica.spec().id());
     rpc().close(group);
     TermIndex journalEnd = replica.division().getRaftLog().getLastEntryTermIndex();
-    awaitClosed(List.of(DivisionClose.start(replica.division())));
-    manage(
+    awaitClosed(List.of(DivisionCloser.start(replica.division())));
+    execute(
         GroupManagementRequest.newRemove(
             clientId, server.getId(), callId.incrementAndGet(), group, false, false));
     return journalEnd == null ? TermIndex.INITIAL_VALUE : journalEnd;
   }
 
-  private void manage(GroupManagementRequest request) throws IOException {
+  private void execute(GroupManagementRequest request) throws IOException {
     try {
       RaftClientReply reply = server.groupManagementAsync(request).get();
       if (!reply.isSuccess()) {
-        throw new IOException("refused: " + request, reply.getException());
+        throw new IOException(
+            "group management request rejected: " + request, reply.getException());
       }
     } catch (ExecutionException e) {
-      throw new IOException("failed: " + request, e.getCause());
+      throw new IOException("group management request failed: " + request, e.getCause());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IOException("interrupted: " + request, e);
+      throw new IOException("group management request interrupted: " + request, e);
     }
   }
 
@@ -168,69 +170,69 @@ final class ReplicaServer implements AutoCloseable {
   }
 
   /**
-   * Closes the replicas side by side, and then the server. Ratis would close them one after the
-   * other, and each would wait up to a second for its journal's thread. So those threads are woken,
-   * too.
+   * Closes the replicas in parallel, then the server. Ratis would close them sequentially and wait
+   * up to a second for each journal writer thread, so this method also wakes those threads.
    */
   @Override
   public void close() {
-    List<DivisionClose> closing = new ArrayList<>();
+    List<DivisionCloser> closers = new ArrayList<>();
     try {
       for (RaftGroupId group : server.getGroupIds()) {
-        closing.add(DivisionClose.start(server.getDivision(group)));
+        closers.add(DivisionCloser.start(server.getDivision(group)));
       }
     } catch (IOException e) {
-      LOG.warn("replicas did not close side by side: broker={}", config.brokerId(), e);
+      LOG.warn("failed to close replicas in parallel: broker={}", config.brokerId(), e);
     }
-    awaitClosed(closing);
+    awaitClosed(closers);
     try {
       server.close();
     } catch (IOException e) {
-      LOG.warn("server did not close cleanly: broker={}", config.brokerId(), e);
+      LOG.warn("failed to close Ratis server: broker={}", config.brokerId(), e);
     }
   }
 
-  /** Waits until these replicas are closed, and helps them out of Ratis' dead-locks. */
-  private static void awaitClosed(List<DivisionClose> closing) {
-    List<DivisionClose> left = new ArrayList<>(closing);
+  /** Waits for the replicas to close, breaking any Ratis deadlock that occurs. */
+  private static void awaitClosed(List<DivisionCloser> closers) {
+    List<DivisionCloser> remaining = new ArrayList<>(closers);
     Uninterruptibles.await(
         () -> {
-          while (!left.isEmpty()) {
-            left.forEach(DivisionClose::help);
-            left.removeIf(DivisionClose::isDone);
-            TimeUnit.MILLISECONDS.sleep(WAKE_EVERY_MILLIS);
+          while (!remaining.isEmpty()) {
+            remaining.forEach(DivisionCloser::unblock);
+            remaining.removeIf(DivisionCloser::isDone);
+            TimeUnit.MILLISECONDS.sleep(CLOSE_POLL_INTERVAL_MS);
           }
         });
   }
 
   /**
-   * The group of all threads that Ratis starts for one broker. It decides what an exception means
-   * that such a thread ends with. Thread-safe.
+   * Handles uncaught exceptions in the threads that Ratis starts for one broker. Thread-safe.
    *
-   * <p>After an {@code Error}, the thread may have left its replica between two steps, so the
-   * broker fails. Any other exception is only logged. It is normal when a replica closes: Ratis
-   * does not wait for a leader's thread before it closes the journal which that thread reads. If a
-   * thread ends while its replica still runs, the replica stands still, and {@link StallMonitor}
-   * notices.
+   * <p>An {@code Error} may leave a replica in an inconsistent state, so it fails the broker. Other
+   * exceptions are only logged. They are expected when a replica closes, because Ratis closes the
+   * journal without waiting for the leader thread that reads it. If a thread terminates while its
+   * replica is still running, the replica stalls, which {@link StallMonitor} detects.
    */
-  private static final class EngineThreads extends ThreadGroup {
+  private static final class RatisThreadGroup extends ThreadGroup {
 
     private final BiConsumer<String, Throwable> onError;
 
     /**
-     * @param onError called with a reason and the error when a thread ends with an {@code Error}
+     * Creates the thread group for a broker.
+     *
+     * @param onError called with a reason and the cause when a thread terminates with an {@code
+     *     Error}
      */
-    EngineThreads(int brokerId, BiConsumer<String, Throwable> onError) {
-      super("ottla-engine-" + brokerId);
+    RatisThreadGroup(int brokerId, BiConsumer<String, Throwable> onError) {
+      super("ottla-ratis-" + brokerId);
       this.onError = onError;
     }
 
     @Override
     public void uncaughtException(Thread thread, Throwable e) {
       if (e instanceof Error) {
-        onError.accept("thread " + thread.getName() + " ended", e);
+        onError.accept("thread " + thread.getName() + " terminated with an error", e);
       } else {
-        LOG.info("a thread of the engine ended: thread={}", thread.getName(), e);
+        LOG.info("Ratis thread terminated with an exception: thread={}", thread.getName(), e);
       }
     }
   }

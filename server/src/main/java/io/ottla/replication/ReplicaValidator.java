@@ -23,117 +23,144 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides, before a replica takes part, whether it still has everything that it once acked. A
- * replica that has less never votes and is rebuilt. Damage that can be mended in place is mended on
- * the way. Used by the thread that starts a broker or rebuilds a replica.
+ * Verifies, before a replica joins its group, that it still has every entry that it acked. A
+ * replica that has lost data must not vote and is rebuilt. Corruption that can be repaired in place
+ * is repaired during validation. Confined to the thread that starts the broker or rebuilds the
+ * replica.
  */
 public final class ReplicaValidator {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaValidator.class);
 
   private final RaftBrokerConfig config;
   private final Disk disk;
-  private final AckWatermarks notes;
-  private final VoteGuard votes;
+  private final AckWatermarks watermarks;
+  private final VoteGuard voteGuard;
 
   /**
-   * The judgement of one replica. Immutable.
+   * The result of validating a replica. Immutable.
    *
-   * @param loss a description of what the replica has lost; if present, nothing else counts
-   * @param newest the checkpoint from which the replica goes on
-   * @param end the replica's last entry
-   * @param unsure whether the replica may have lost something that no file shows, because nothing
-   *     is noted of it
+   * @param dataLoss a description of the data loss; if present, the other components are
+   *     meaningless
+   * @param latestCheckpoint the checkpoint to restore the replica from
+   * @param lastEntry the replica's last entry
+   * @param unverified whether data loss may have gone undetected because the replica has no ack
+   *     watermark
    */
-  record Judgement(
-      Optional<String> loss, Optional<Checkpoint> newest, TermIndex end, boolean unsure) {
-    static Judgement lost(String reason) {
-      return new Judgement(Optional.of(reason), Optional.empty(), TermIndex.INITIAL_VALUE, false);
+  record ValidationResult(
+      Optional<String> dataLoss,
+      Optional<Checkpoint> latestCheckpoint,
+      TermIndex lastEntry,
+      boolean unverified) {
+    static ValidationResult ofDataLoss(String reason) {
+      return new ValidationResult(
+          Optional.of(reason), Optional.empty(), TermIndex.INITIAL_VALUE, false);
     }
   }
 
-  ReplicaValidator(RaftBrokerConfig config, AckWatermarks notes) {
+  ReplicaValidator(RaftBrokerConfig config, AckWatermarks watermarks) {
     this.config = config;
     this.disk = config.disk();
-    this.notes = notes;
-    this.votes = config.network().votes();
+    this.watermarks = watermarks;
+    this.voteGuard = config.network().voteGuard();
   }
 
-  Judgement judge(GroupSpec spec) throws IOException {
+  ValidationResult validate(GroupSpec spec) throws IOException {
     ReplicaFiles files = new ReplicaFiles(config.directory(), spec);
     CheckpointStore store = new CheckpointStore(disk, files.checkpoints(), spec.id());
-    Optional<Checkpoint> newest = store.newest();
-    if (newest.isEmpty() && !store.isEmpty()) {
-      return Judgement.lost("no checkpoint is whole");
+    Optional<Checkpoint> latestCheckpoint = store.readLatest();
+    if (latestCheckpoint.isEmpty() && !store.isEmpty()) {
+      return ValidationResult.ofDataLoss("no checkpoint is intact");
     }
-    if (newest.isPresent()) {
+    if (latestCheckpoint.isPresent()) {
       store.force();
     }
-    if (!config.known() && newest.isEmpty() && !disk.exists(files.raftGroup())) {
-      notes.change(spec.id(), note -> note);
-      return new Judgement(Optional.empty(), newest, TermIndex.INITIAL_VALUE, false);
+    if (!config.isExistingMember()
+        && latestCheckpoint.isEmpty()
+        && !disk.exists(files.raftGroup())) {
+      watermarks.update(spec.id(), watermark -> watermark);
+      return new ValidationResult(
+          Optional.empty(), latestCheckpoint, TermIndex.INITIAL_VALUE, false);
     }
-    TermIndex checkpoint = newest.map(Checkpoint::place).orElse(TermIndex.INITIAL_VALUE);
-    boolean alone = spec.memberBrokerIds().size() == 1;
-    if (!disk.exists(files.journal()) && !alone) {
-      return Judgement.lost("journal directory is missing");
+    TermIndex checkpoint =
+        latestCheckpoint.map(Checkpoint::termIndex).orElse(TermIndex.INITIAL_VALUE);
+    boolean isOnlyMember = spec.memberBrokerIds().size() == 1;
+    if (!disk.exists(files.journal()) && !isOnlyMember) {
+      return ValidationResult.ofDataLoss("journal directory is missing");
     }
-    JournalStatus judged = JournalScan.judge(disk, files.journal(), checkpoint);
-    Optional<String> loss =
-        judged.loss().isPresent() ? judged.loss() : lossByNotes(spec, judged, newest);
-    if (loss.isPresent()) {
-      return Judgement.lost(loss.get());
+    JournalStatus journalStatus = JournalScan.validate(disk, files.journal(), checkpoint);
+    Optional<String> dataLoss =
+        journalStatus.dataLoss().isPresent()
+            ? journalStatus.dataLoss()
+            : checkAgainstWatermarks(spec, journalStatus, latestCheckpoint);
+    if (dataLoss.isPresent()) {
+      return ValidationResult.ofDataLoss(dataLoss.get());
     }
-    boolean unsure = notes.of(spec.id()).isEmpty();
-    if (unsure) {
+    boolean unverified = watermarks.forGroup(spec.id()).isEmpty();
+    if (unverified) {
       LOG.warn(
-          "nothing is noted of what a replica acked: broker={} group={} end={}; {}",
+          "replica has no ack watermark: broker={} group={} lastEntry={}; {}",
           config.brokerId(),
           spec.number(),
-          judged.end(),
-          alone ? "there is nobody to ask" : "its vote counts only while all members are here");
+          journalStatus.lastEntry(),
+          isOnlyMember
+              ? "there is no other member to verify it against"
+              : "its vote counts only while all members are present");
     }
-    mendVote(spec, judged.end());
+    repairRaftMetadata(spec, journalStatus.lastEntry());
     JournalScan.force(disk, files.journal());
-    return new Judgement(Optional.empty(), newest, judged.end(), unsure && !alone);
+    return new ValidationResult(
+        Optional.empty(), latestCheckpoint, journalStatus.lastEntry(), unverified && !isOnlyMember);
   }
 
-  private Optional<String> lossByNotes(
-      GroupSpec spec, JournalStatus judged, Optional<Checkpoint> newest) throws IOException {
-    Optional<TermIndex> noted = notes.of(spec.id()).map(AckWatermark::end);
-    TermIndex acked = votes.mayHaveAcked(spec.number(), config.brokerId());
-    if (judged.end().compareTo(acked) < 0 && !wasCut(spec, judged.end(), acked)) {
-      return Optional.of("it ends at " + judged.end() + ", but has acked " + acked);
+  private Optional<String> checkAgainstWatermarks(
+      GroupSpec spec, JournalStatus journalStatus, Optional<Checkpoint> latestCheckpoint)
+      throws IOException {
+    Optional<TermIndex> watermarkEntry =
+        watermarks.forGroup(spec.id()).map(AckWatermark::lastDurable);
+    TermIndex acked = voteGuard.maxAckedEntry(spec.number(), config.brokerId());
+    if (journalStatus.lastEntry().compareTo(acked) < 0
+        && !isExplainedByTruncation(spec, journalStatus.lastEntry(), acked)) {
+      return Optional.of(
+          "its last entry is " + journalStatus.lastEntry() + ", but it has acked " + acked);
     }
-    if (judged.empty() && newest.isEmpty() && noted.isEmpty()) {
+    if (journalStatus.empty() && latestCheckpoint.isEmpty() && watermarkEntry.isEmpty()) {
       return Optional.of("it has neither journal nor checkpoint");
     }
-    // Only a replica that was just rebuilt has a checkpoint and no journal, and its note says so.
-    if (judged.empty() && noted.isPresent() && !noted.get().equals(judged.end())) {
+    // Only a freshly rebuilt replica has a checkpoint but no journal, and its watermark then equals
+    // the checkpoint.
+    if (journalStatus.empty()
+        && watermarkEntry.isPresent()
+        && !watermarkEntry.get().equals(journalStatus.lastEntry())) {
       return Optional.of(
-          "its journal is gone, and its checkpoint at " + judged.end() + " may not be all");
+          "its journal is missing, and its checkpoint at "
+              + journalStatus.lastEntry()
+              + " may not cover all acked entries");
     }
     return Optional.empty();
   }
 
-  private boolean wasCut(GroupSpec spec, TermIndex end, TermIndex acked) throws IOException {
+  private boolean isExplainedByTruncation(GroupSpec spec, TermIndex lastEntry, TermIndex acked)
+      throws IOException {
     Path journal = new ReplicaFiles(config.directory(), spec).journal();
-    return TruncationMarker.read(disk, journal).filter(cut -> cut.explains(end, acked)).isPresent();
+    return TruncationMarker.read(disk, journal)
+        .filter(marker -> marker.explainsMissingEntries(lastEntry, acked))
+        .isPresent();
   }
 
   /**
-   * Mends the files that hold the replica's vote and configuration. A rebuilt replica keeps its own
-   * vote, unless that is in doubt.
+   * Repairs the replica's vote and configuration files. A rebuilt replica retains its vote unless
+   * the vote file cannot be trusted.
    */
-  void mendVote(GroupSpec spec, TermIndex end) throws IOException {
+  void repairRaftMetadata(GroupSpec spec, TermIndex lastEntry) throws IOException {
     ReplicaFiles files = new ReplicaFiles(config.directory(), spec);
-    AckWatermark note = notes.of(spec.id()).orElse(AckWatermark.NOTHING);
-    long newestTerm = Math.max(end.getTerm(), votes.newestTerm(spec.number()));
-    VoteFile.mend(disk, files.journal(), note, newestTerm);
+    AckWatermark watermark = watermarks.forGroup(spec.id()).orElse(AckWatermark.EMPTY);
+    long latestTerm = Math.max(lastEntry.getTerm(), voteGuard.highestTerm(spec.number()));
+    VoteFile.repair(disk, files.journal(), watermark, latestTerm);
     Set<String> members =
         spec.memberBrokerIds().stream()
             .map(id -> config.network().peerId(id).toString())
             .collect(Collectors.toSet());
-    VoteFile.mendConfiguration(disk, files.journal(), members, end.getIndex());
+    VoteFile.repairConfiguration(disk, files.journal(), members, lastEntry.getIndex());
     disk.createDirectories(files.raftGroup().resolve("sm"));
   }
 }

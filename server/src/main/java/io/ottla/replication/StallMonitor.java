@@ -1,12 +1,12 @@
 package io.ottla.replication;
 
 import io.ottla.platform.concurrent.IoScheduler;
-import io.ottla.replication.Watchdog.WatchedWork;
-import io.ottla.replication.api.LostElectionException;
+import io.ottla.replication.Watchdog.MonitoredTask;
+import io.ottla.replication.api.StalledElectionException;
 import io.ottla.replication.rebuild.ReplicaRebuilds;
 import io.ottla.replication.replica.GroupReplica;
 import io.ottla.replication.transport.ClusterNetwork;
-import io.ottla.replication.transport.ElectionTimes;
+import io.ottla.replication.transport.ElectionTimeouts;
 import io.ottla.replication.transport.LeadershipTransfer;
 import io.ottla.replication.transport.RaftBrokerConfig;
 import java.util.ArrayList;
@@ -25,182 +25,205 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches one broker's replicas and chores. A replica whose journal or apply has stalled reports
- * this and hands its leadership over. If it still leads after twice the bound, its broker fails and
- * leaves the network, so that the others can elect. A broker with a candidate whose election has
- * died fails, too. A replica that has no leader, or that does not follow it, says why in the log.
- * Thread-safe.
+ * Detects and handles stalls in a broker's replicas and maintenance tasks. Thread-safe.
+ *
+ * <p>If a replica's journal or state machine makes no progress for the stall timeout, the replica
+ * is reported as stalled and its leadership is transferred. If it is still the leader after twice
+ * the timeout, the broker fails and disconnects, so that the other members can elect a leader. A
+ * stalled election also fails the broker. If a replica has no leader or is not catching up, the
+ * reason is logged.
  */
 public final class StallMonitor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StallMonitor.class);
 
   /**
-   * The patience for an election: half the bound. With a quick disk, a candidate asks for votes at
-   * least twice a second.
+   * Number of watchdog checks after which an election is stalled: half the stall timeout. With a
+   * fast disk, a candidate requests votes at least twice per second.
    */
-  private static final int ELECTION_LOOKS = Watchdog.LOOKS / 2;
-
-  /** The stalled part of a replica that applies nothing, although its leader has applied more. */
-  static final String FOLLOWING = "following";
-
-  /** The number of bounds after which a replica says again why it does not follow. */
-  private static final int SAY_AGAIN_BOUNDS = 6;
-
-  private final ClusterNetwork network;
-  private final Collection<HostedReplica> hosted;
-  private final IoScheduler chores;
-  private final ReplicaRebuilds rebuilds;
-  private final LeadershipTransfer transfer;
-  private final BiConsumer<String, @Nullable Throwable> fail;
-  private final ElectionTimes times;
-  private final Watchdog watchdog;
-  private final Set<Integer> handingOver = ConcurrentHashMap.newKeySet();
-
-  /** The bound at which each group's replica was last found not to follow. Used by the watchdog. */
-  private final Map<Integer, Integer> notFollowingBounds = new HashMap<>();
-
-  /** The key of a watched work. */
-  private record Key(GroupReplica replica, String what) {}
+  private static final int ELECTION_STALL_CHECKS = Watchdog.CHECKS_PER_TIMEOUT / 2;
 
   /**
-   * @param hosted a live view of the broker's replicas that take part
-   * @param fail ends the broker
+   * The operation reported as stalled when a replica applies no entries although its leader is
+   * ahead.
+   */
+  static final String FOLLOWING = "following";
+
+  /** Number of stall timeouts between repeated warnings that a replica is not catching up. */
+  private static final int TIMEOUTS_PER_WARNING = 6;
+
+  private final ClusterNetwork network;
+  private final Collection<HostedReplica> replicas;
+  private final IoScheduler maintenanceScheduler;
+  private final ReplicaRebuilds rebuilds;
+  private final LeadershipTransfer transfer;
+  private final BiConsumer<String, @Nullable Throwable> failureHandler;
+  private final ElectionTimeouts electionTimeouts;
+  private final Watchdog watchdog;
+  private final Set<Integer> transfersInProgress = ConcurrentHashMap.newKeySet();
+
+  /**
+   * For each group, the number of stall timeouts that its replica had spent without catching up at
+   * the last check. Confined to the watchdog thread.
+   */
+  private final Map<Integer, Integer> lagTimeoutCounts = new HashMap<>();
+
+  /** Identifies a monitored task across checks. */
+  private record TaskKey(GroupReplica replica, String operation) {}
+
+  /**
+   * Creates a monitor, which is inactive until {@link #start}.
+   *
+   * @param replicas a live view of the broker's running replicas
+   * @param failureHandler fails the broker with a reason and an optional cause
    */
   StallMonitor(
       RaftBrokerConfig config,
-      Collection<HostedReplica> hosted,
-      IoScheduler chores,
+      Collection<HostedReplica> replicas,
+      IoScheduler maintenanceScheduler,
       ReplicaRebuilds rebuilds,
       LeadershipTransfer transfer,
-      BiConsumer<String, @Nullable Throwable> fail) {
-    this.hosted = hosted;
+      BiConsumer<String, @Nullable Throwable> failureHandler) {
+    this.replicas = replicas;
     this.network = config.network();
-    this.chores = chores;
+    this.maintenanceScheduler = maintenanceScheduler;
     this.rebuilds = rebuilds;
     this.transfer = transfer;
-    this.fail = fail;
-    this.times = new ElectionTimes(config);
+    this.failureHandler = failureHandler;
+    this.electionTimeouts = new ElectionTimeouts(config);
     this.watchdog =
         new Watchdog(
             config.brokerId(),
-            config.settings().stalledAfter(),
-            network.activity(),
-            this::works,
+            config.settings().stallTimeout(),
+            network.idleTracker(),
+            this::monitoredTasks,
             this::probe);
   }
 
   private void probe() {
-    times.adjust(hosted.stream().map(each -> each.replica().division()).toList());
-    hosted.forEach(each -> each.replica().pulse().probeJournal());
+    electionTimeouts.adjust(replicas.stream().map(hosted -> hosted.replica().division()).toList());
+    replicas.forEach(hosted -> hosted.replica().progress().probeJournal());
   }
 
   void start() {
     watchdog.start();
   }
 
-  private List<WatchedWork> works() {
-    List<WatchedWork> works = new ArrayList<>();
-    for (HostedReplica each : hosted) {
-      GroupReplica replica = each.replica();
-      works.add(work(replica, "apply", replica.pulse()::applyStep));
-      works.add(work(replica, "journal", replica.pulse()::journalStep));
-      works.add(
-          work(replica, "journal lock", () -> replica.pulse().probeStep(watchdog.probeStep())));
-      works.add(election(replica));
-      works.add(following(replica));
+  private List<MonitoredTask> monitoredTasks() {
+    List<MonitoredTask> tasks = new ArrayList<>();
+    for (HostedReplica hosted : replicas) {
+      GroupReplica replica = hosted.replica();
+      tasks.add(replicaTask(replica, "apply", replica.progress()::applyProgress));
+      tasks.add(replicaTask(replica, "journal", replica.progress()::journalProgress));
+      tasks.add(
+          replicaTask(
+              replica,
+              "journal lock",
+              () -> replica.progress().probeProgress(watchdog.probeProgress())));
+      tasks.add(electionTask(replica));
+      tasks.add(catchUpTask(replica));
     }
-    works.add(
-        new WatchedWork(
-            chores,
-            "checkpoint or chore",
-            chores::runningTaskNumber,
-            Watchdog.LOOKS,
-            bounds ->
-                hosted.forEach(
-                    each -> each.replica().pulse().stalled("checkpoint or chore", bounds > 0))));
-    return works;
+    tasks.add(
+        new MonitoredTask(
+            maintenanceScheduler,
+            "checkpoint or maintenance task",
+            maintenanceScheduler::runningTaskNumber,
+            Watchdog.CHECKS_PER_TIMEOUT,
+            timeoutCount ->
+                replicas.forEach(
+                    hosted ->
+                        hosted
+                            .replica()
+                            .progress()
+                            .setStalled("checkpoint or maintenance task", timeoutCount > 0))));
+    return tasks;
   }
 
-  private WatchedWork work(GroupReplica replica, String what, Supplier<OptionalLong> step) {
-    String name = what + " of group " + replica.spec().number();
-    return new WatchedWork(
-        new Key(replica, what),
+  private MonitoredTask replicaTask(
+      GroupReplica replica, String operation, Supplier<OptionalLong> progress) {
+    String name = operation + " of group " + replica.spec().number();
+    return new MonitoredTask(
+        new TaskKey(replica, operation),
         name,
-        step,
-        Watchdog.LOOKS,
-        bounds -> onStalled(replica, what, bounds));
+        progress,
+        Watchdog.CHECKS_PER_TIMEOUT,
+        timeoutCount -> onStalled(replica, operation, timeoutCount));
   }
 
   /**
-   * Watches the election of a candidate. A candidate asks for votes after each time-out, even if
-   * nobody answers, unless its election has died.
+   * Monitors a candidate's election. A healthy candidate requests votes after every election
+   * timeout, even if it gets no responses.
    */
-  private WatchedWork election(GroupReplica replica) {
+  private MonitoredTask electionTask(GroupReplica replica) {
     int group = replica.spec().number();
-    return new WatchedWork(
-        new Key(replica, "election"),
+    return new MonitoredTask(
+        new TaskKey(replica, "election"),
         "election of group " + group,
-        replica.pulse()::electionStep,
-        ELECTION_LOOKS * times.mostStretch(),
-        bounds -> {
-          if (bounds > 0) {
-            failed("election of group " + group + " is lost", new LostElectionException(group));
+        replica.progress()::electionProgress,
+        ELECTION_STALL_CHECKS * electionTimeouts.peakScaleFactor(),
+        timeoutCount -> {
+          if (timeoutCount > 0) {
+            failBroker(
+                "election of group " + group + " has stalled", new StalledElectionException(group));
           }
         });
   }
 
-  /** Watches the applied index of a replica that is not in step. A rebuild speaks for itself. */
-  private WatchedWork following(GroupReplica replica) {
+  /**
+   * Monitors the applied index of an out-of-sync replica. Skipped during a rebuild, which logs its
+   * own problems.
+   */
+  private MonitoredTask catchUpTask(GroupReplica replica) {
     int group = replica.spec().number();
-    FollowerProgress now = FollowerProgress.of(replica, network);
-    return new WatchedWork(
-        new Key(replica, FOLLOWING),
+    FollowerProgress progress = FollowerProgress.of(replica, network);
+    return new MonitoredTask(
+        new TaskKey(replica, FOLLOWING),
         FOLLOWING + " of group " + group,
         () ->
-            now.isInStep() || rebuilds.isUnderWay(group)
+            progress.isInSync() || rebuilds.isInProgress(group)
                 ? OptionalLong.empty()
-                : OptionalLong.of(now.own().appliedIndex()),
-        Watchdog.LOOKS,
-        bounds -> {
-          replica.pulse().stalled(FOLLOWING, bounds > 0 && now.lagsBehindLeader());
-          boolean isNew = !Objects.equals(notFollowingBounds.put(group, bounds), bounds);
-          if (isNew && bounds % SAY_AGAIN_BOUNDS == 1) {
+                : OptionalLong.of(progress.local().appliedIndex()),
+        Watchdog.CHECKS_PER_TIMEOUT,
+        timeoutCount -> {
+          replica.progress().setStalled(FOLLOWING, timeoutCount > 0 && progress.lagsBehindLeader());
+          boolean countChanged =
+              !Objects.equals(lagTimeoutCounts.put(group, timeoutCount), timeoutCount);
+          if (countChanged && timeoutCount % TIMEOUTS_PER_WARNING == 1) {
             LOG.warn(
-                "replica does not catch up: cluster={} broker={} group={} reason={}",
+                "replica is not catching up: cluster={} broker={} group={} reason={}",
                 network.clusterId(),
                 replica.brokerId(),
                 group,
-                now.reason());
+                progress.outOfSyncReason());
           }
         });
   }
 
-  /** Fails the broker on a thread of its own, since the listener may block. */
-  private void failed(String reason, @Nullable Throwable cause) {
-    Thread.startVirtualThread(() -> fail.accept(reason, cause));
+  /** Fails the broker on a separate thread, since the failure listener may block. */
+  private void failBroker(String reason, @Nullable Throwable cause) {
+    Thread.startVirtualThread(() -> failureHandler.accept(reason, cause));
   }
 
-  private void onStalled(GroupReplica replica, String what, int bounds) {
-    replica.pulse().stalled(what, bounds > 0);
-    if (bounds == 0 || !replica.isLeading()) {
+  private void onStalled(GroupReplica replica, String operation, int timeoutCount) {
+    replica.progress().setStalled(operation, timeoutCount > 0);
+    if (timeoutCount == 0 || !replica.isLeader()) {
       return;
     }
-    if (bounds >= 2) {
-      failed(what + " of group " + replica.spec().number() + " stands still", null);
-    } else if (handingOver.add(replica.spec().number())) {
-      Thread.startVirtualThread(() -> handOver(replica));
+    if (timeoutCount >= 2) {
+      failBroker(operation + " of group " + replica.spec().number() + " has stalled", null);
+    } else if (transfersInProgress.add(replica.spec().number())) {
+      Thread.startVirtualThread(() -> transferLeadership(replica));
     }
   }
 
-  private void handOver(GroupReplica replica) {
+  private void transferLeadership(GroupReplica replica) {
     try {
       LOG.warn(
-          "handing leadership over: broker={} group={}",
+          "transferring leadership of stalled replica: broker={} group={}",
           replica.brokerId(),
           replica.spec().number());
-      transfer.handOver(replica);
+      transfer.transferToAny(replica);
     } finally {
-      handingOver.remove(replica.spec().number());
+      transfersInProgress.remove(replica.spec().number());
     }
   }
 

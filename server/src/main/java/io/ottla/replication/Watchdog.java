@@ -18,142 +18,145 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds work that has stalled. A disk that hangs throws nothing; it just never answers.
+ * Detects tasks that have stopped making progress, for example on a hung disk, which blocks forever
+ * instead of throwing.
  *
- * <p>Each work reports a step number, which changes as the work advances. If the number stays the
- * same for many looks, the work has stalled. Time is counted in looks, not by a clock. A process
- * that was paused for a minute has not looked meanwhile, so nothing counts as stalled when it
- * resumes.
+ * <p>Each task exposes a progress counter, and is stalled if the counter is unchanged for a number
+ * of consecutive checks. Counting checks instead of elapsed time avoids false alarms after a
+ * process pause, during which no checks run.
  *
  * <h2>Threads</h2>
  *
- * One thread looks at all works. It must never block, so it reads only volatile fields. A second
- * thread asks each journal for its end, which may wait for the journal's lock. This probe is
- * watched like the other works.
+ * One thread checks all tasks. It must never block, so it reads only volatile fields. A second
+ * thread probes each journal for its last index, which may block on the journal lock. The probe is
+ * monitored like any other task.
  */
 final class Watchdog implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Watchdog.class);
 
-  /** The number of looks that make up the bound. */
-  static final int LOOKS = 20;
+  /** Number of checks per stall timeout. */
+  static final int CHECKS_PER_TIMEOUT = 20;
 
   private final int brokerId;
-  private final Supplier<List<WatchedWork>> works;
+  private final Supplier<List<MonitoredTask>> tasks;
   private final Runnable probe;
-  private final IdleTracker activity;
-  private final RecurringTask looking;
-  private final RecurringTask probing;
-  private final Map<Object, Standstill> seen = new HashMap<>();
-  private final AtomicLong probesBegun = new AtomicLong();
-  private volatile boolean probeUnderWay;
+  private final IdleTracker idleTracker;
+  private final RecurringTask checkTask;
+  private final RecurringTask probeTask;
+  private final Map<Object, Observation> observations = new HashMap<>();
+  private final AtomicLong probesStarted = new AtomicLong();
+  private volatile boolean probeInProgress;
 
   /**
-   * A work that must advance. Immutable.
+   * A task that is expected to make progress. Immutable.
    *
-   * @param key identifies the work; the same at each look
-   * @param name the work's name, for people
-   * @param step returns the current step; empty while there is nothing to do. Must not block
-   * @param patienceLooks the number of looks at one step after which the work has stalled
-   * @param onStalled called at each look while the work is stalled, with the number of times that
-   *     its patience has run out, from 1. Called with 0 when the work advances again. Must not
-   *     block
+   * @param key identifies the task across checks
+   * @param name a human-readable name
+   * @param progress returns the progress counter, or empty while the task is idle; must not block
+   * @param timeoutChecks the number of checks without progress after which the task is stalled
+   * @param onStalled called on every check while the task is stalled, with the number of timeouts
+   *     elapsed (at least 1), and with 0 when the task resumes; must not block
    */
-  record WatchedWork(
+  record MonitoredTask(
       Object key,
       String name,
-      Supplier<OptionalLong> step,
-      int patienceLooks,
+      Supplier<OptionalLong> progress,
+      int timeoutChecks,
       Consumer<Integer> onStalled) {}
 
-  /** The number of further looks at which a work was still at the same step. */
-  private record Standstill(long step, int looks, boolean stalled) {}
+  /** A task's last progress counter, and the number of later checks that found it unchanged. */
+  private record Observation(long progress, int unchangedChecks, boolean stalled) {}
 
   /**
-   * @param bound the time after which a work has stalled
-   * @param activity kept from becoming idle while a work stays at one step
-   * @param works returns the works to look at now; must not block
-   * @param probe asks the journals, which may block; runs on a thread of its own
+   * Creates a watchdog, which is inactive until {@link #start}.
+   *
+   * @param stallTimeout the time without progress after which a task is stalled
+   * @param idleTracker kept active while a busy task makes no progress
+   * @param tasks returns the tasks to check; must not block
+   * @param probe probes the journals on a dedicated thread; may block
    */
   Watchdog(
       int brokerId,
-      Duration bound,
-      IdleTracker activity,
-      Supplier<List<WatchedWork>> works,
+      Duration stallTimeout,
+      IdleTracker idleTracker,
+      Supplier<List<MonitoredTask>> tasks,
       Runnable probe) {
     this.brokerId = brokerId;
-    this.activity = activity;
-    Duration pause = bound.dividedBy(LOOKS);
-    this.works = works;
+    this.idleTracker = idleTracker;
+    Duration checkInterval = stallTimeout.dividedBy(CHECKS_PER_TIMEOUT);
+    this.tasks = tasks;
     this.probe = probe;
-    this.looking = new RecurringTask("ottla-watchdog-" + brokerId, pause, activity, this::look);
-    this.probing =
-        new RecurringTask("ottla-watchdog-probe-" + brokerId, pause, activity, this::probe);
+    this.checkTask =
+        new RecurringTask("ottla-watchdog-" + brokerId, checkInterval, idleTracker, this::checkAll);
+    this.probeTask =
+        new RecurringTask(
+            "ottla-watchdog-probe-" + brokerId, checkInterval, idleTracker, this::runProbe);
   }
 
   void start() {
-    looking.start(Thread.ofPlatform().daemon());
-    probing.start(Thread.ofPlatform().daemon());
+    checkTask.start(Thread.ofPlatform().daemon());
+    probeTask.start(Thread.ofPlatform().daemon());
   }
 
-  private void probe() {
-    probesBegun.incrementAndGet();
-    probeUnderWay = true;
+  private void runProbe() {
+    probesStarted.incrementAndGet();
+    probeInProgress = true;
     try {
       probe.run();
     } finally {
-      probeUnderWay = false;
+      probeInProgress = false;
     }
   }
 
   /**
-   * The step of the probe, by which each replica's journal lock is watched; empty while no probe
-   * runs.
+   * Returns the sequence number of the running probe, or empty if none is running. Used to detect a
+   * stuck journal lock.
    */
-  OptionalLong probeStep() {
-    return probeUnderWay ? OptionalLong.of(probesBegun.get()) : OptionalLong.empty();
+  OptionalLong probeProgress() {
+    return probeInProgress ? OptionalLong.of(probesStarted.get()) : OptionalLong.empty();
   }
 
-  /** Looks at all works once. */
-  void look() {
-    Set<Object> present = new HashSet<>();
-    for (WatchedWork work : new ArrayList<>(works.get())) {
-      present.add(work.key());
-      OptionalLong step = work.step().get();
-      Standstill before = seen.get(work.key());
-      if (step.isEmpty() || before == null || before.step() != step.getAsLong()) {
-        goesOn(work, before);
-        if (step.isPresent()) {
-          seen.put(work.key(), new Standstill(step.getAsLong(), 0, false));
+  /** Checks every task once. */
+  void checkAll() {
+    Set<Object> currentKeys = new HashSet<>();
+    for (MonitoredTask task : new ArrayList<>(tasks.get())) {
+      currentKeys.add(task.key());
+      OptionalLong progress = task.progress().get();
+      Observation previous = observations.get(task.key());
+      if (progress.isEmpty() || previous == null || previous.progress() != progress.getAsLong()) {
+        clearStall(task, previous);
+        if (progress.isPresent()) {
+          observations.put(task.key(), new Observation(progress.getAsLong(), 0, false));
         } else {
-          seen.remove(work.key());
+          observations.remove(task.key());
         }
         continue;
       }
-      activity.markActive();
-      int looks = before.looks() + 1;
-      boolean stalled = looks >= work.patienceLooks();
-      seen.put(work.key(), new Standstill(before.step(), looks, stalled));
+      idleTracker.markActive();
+      int unchangedChecks = previous.unchangedChecks() + 1;
+      boolean stalled = unchangedChecks >= task.timeoutChecks();
+      observations.put(task.key(), new Observation(previous.progress(), unchangedChecks, stalled));
       if (stalled) {
-        if (!before.stalled()) {
-          LOG.error("stands still: broker={} what={} step={}", brokerId, work.name(), step);
+        if (!previous.stalled()) {
+          LOG.error("task stalled: broker={} task={} progress={}", brokerId, task.name(), progress);
         }
-        work.onStalled().accept(looks / work.patienceLooks());
+        task.onStalled().accept(unchangedChecks / task.timeoutChecks());
       }
     }
-    seen.keySet().retainAll(present);
+    observations.keySet().retainAll(currentKeys);
   }
 
-  private void goesOn(WatchedWork work, @Nullable Standstill before) {
-    if (before != null && before.stalled()) {
-      LOG.warn("goes on: broker={} what={}", brokerId, work.name());
-      work.onStalled().accept(0);
+  private void clearStall(MonitoredTask task, @Nullable Observation previous) {
+    if (previous != null && previous.stalled()) {
+      LOG.warn("stalled task resumed: broker={} task={}", brokerId, task.name());
+      task.onStalled().accept(0);
     }
   }
 
-  /** Ends the watch. Does not wait for a probe that has stalled. */
+  /** Stops monitoring without waiting for a stalled probe. */
   @Override
   public void close() {
-    looking.close();
-    probing.close();
+    checkTask.close();
+    probeTask.close();
   }
 }

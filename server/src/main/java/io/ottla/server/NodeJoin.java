@@ -46,7 +46,7 @@ final class NodeJoin {
       directories.add(directory.toRealPath());
     }
     Optional<PeerTls> identity = identity(configuration);
-    identity.ifPresent(tls -> http.showPeerCertificate(tls::until));
+    identity.ifPresent(tls -> http.showPeerCertificate(tls::expiresAt));
     try {
       return Optional.of(
           Nodes.open(

@@ -25,36 +25,38 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The notes of a broker whose only replica has ten forced entries and a vote. */
+/**
+ * Tests the ack watermarks of a broker whose only replica has ten fsynced entries and a vote file.
+ */
 class AckWatermarkWriterTest {
   @TempDir Path directory;
 
   private final GroupSpec spec = new GroupSpec(1, UUID.randomUUID(), List.of(1, 2, 3), 1);
   private final ClusterNetwork network = new ClusterNetwork(UUID.randomUUID(), List.of(spec));
-  private final FakeDivision engine = new FakeDivision(network, spec, 1);
+  private final FakeDivision division = new FakeDivision(network, spec, 1);
 
-  /** Done once, directly after the file with the vote was read. */
+  /** Hook that runs once, immediately after the vote file is read. */
   private final AtomicReference<Runnable> afterRead = new AtomicReference<>(() -> {});
 
   private GroupReplica replica;
-  private Path votes;
-  private AckWatermarks notes;
-  private AckWatermarkWriter keeper;
+  private Path voteFile;
+  private AckWatermarks watermarks;
+  private AckWatermarkWriter writer;
 
   @BeforeEach
-  void startsToKeepNotes() throws Exception {
-    engine.append(10);
-    engine.term = 4;
+  void setUp() throws Exception {
+    division.append(10);
+    division.term = 4;
     replica =
-        engine.replica(
+        division.createReplica(
             directory, FakeDivision.proxy((_, _) -> null, ReplicatedState.class), (_, _, _) -> {});
     Path journal = new ReplicaFiles(directory, spec).journal();
-    votes = Files.createDirectories(journal).resolve(VoteFile.NAME);
-    vote("");
+    voteFile = Files.createDirectories(journal).resolve(VoteFile.NAME);
+    writeVote("");
     var disk =
         HookedDisk.after(
             (operation, path) -> {
-              if (operation.equals("readAll") && path.equals(votes)) {
+              if (operation.equals("readAll") && path.equals(voteFile)) {
                 afterRead.getAndSet(() -> {}).run();
               }
             });
@@ -67,67 +69,67 @@ class AckWatermarkWriterTest {
             InstantSource.system(),
             ReplicationSettings.forTests(),
             true);
-    notes = AckWatermarks.open(disk, directory, 1);
-    keeper = new AckWatermarkWriter(config, notes, List.of(new HostedReplica(replica, null)));
+    watermarks = AckWatermarks.open(disk, directory, 1);
+    writer = new AckWatermarkWriter(config, watermarks, List.of(new HostedReplica(replica, null)));
   }
 
   @AfterEach
   void close() throws IOException {
-    notes.close();
+    watermarks.close();
   }
 
-  private void vote(String votedFor) {
+  private void writeVote(String votedFor) {
     try {
-      Files.writeString(votes, "term=4\nvotedFor=" + votedFor + "\n");
+      Files.writeString(voteFile, "term=4\nvotedFor=" + votedFor + "\n");
     } catch (IOException e) {
       throw new AssertionError(e);
     }
   }
 
-  private AckWatermark note() {
-    return notes.of(spec.id()).orElseThrow();
+  private AckWatermark watermark() {
+    return watermarks.forGroup(spec.id()).orElseThrow();
   }
 
   @Test
-  void aVoteThatIsGivenWhileTheOneBeforeIsNotedIsNotedNext() throws Exception {
+  void voteCastDuringWriteIsRecordedByNextWrite() throws Exception {
     afterRead.set(
         () -> {
-          vote("two");
-          keeper.voted(spec);
+          writeVote("two");
+          writer.onVote(spec);
         });
 
-    keeper.now();
-    keeper.now();
+    writer.flush();
+    writer.flush();
 
-    VoteFile.Read present =
-        VoteFile.read(HookedDisk.after((_, _) -> {}), votes.getParent()).orElseThrow();
-    assertThat(note().voteSum()).hasValue(present.sum());
+    VoteFile.Summary currentVote =
+        VoteFile.read(HookedDisk.after((_, _) -> {}), voteFile.getParent()).orElseThrow();
+    assertThat(watermark().voteChecksum()).hasValue(currentVote.checksum());
   }
 
   @Test
-  void aNoteIsNeverTakenBackWhenTheJournalIsCut() throws Exception {
-    keeper.now();
-    engine.journal.tailMap(5L, true).clear();
+  void watermarkDoesNotRegressWhenJournalIsTruncated() throws Exception {
+    writer.flush();
+    division.journal.tailMap(5L, true).clear();
 
-    keeper.now();
+    writer.flush();
 
-    assertThat(note().end()).isEqualTo(TermIndex.valueOf(1, 9));
+    assertThat(watermark().lastDurable()).isEqualTo(TermIndex.valueOf(1, 9));
   }
 
-  /** Nothing was noted of it before the start: perhaps it had more. */
+  /** The replica had no watermark at startup, so it may have lost acknowledged entries. */
   @Test
-  void aReplicaInDoubtIsNotedOnceItHasAllThatALeaderHad() throws Exception {
-    network.votes().judged(1, 1, TermIndex.valueOf(1, 9), true);
-    keeper.now();
-    assertThat(notes.of(spec.id())).isEmpty();
+  void unverifiedReplicaGetsWatermarkOnlyAfterCatchingUpWithLeader() throws Exception {
+    network.voteGuard().onReplicaValidated(1, 1, TermIndex.valueOf(1, 9), true);
+    writer.flush();
+    assertThat(watermarks.forGroup(spec.id())).isEmpty();
 
     replica.onLeaderContact(12);
-    keeper.now();
-    assertThat(notes.of(spec.id())).isEmpty();
+    writer.flush();
+    assertThat(watermarks.forGroup(spec.id())).isEmpty();
 
     replica.notifyTermIndexUpdated(4, 12);
-    keeper.now();
-    assertThat(note().end()).isEqualTo(TermIndex.valueOf(1, 9));
-    assertThat(network.votes().isUnsure(1, 1)).isFalse();
+    writer.flush();
+    assertThat(watermark().lastDurable()).isEqualTo(TermIndex.valueOf(1, 9));
+    assertThat(network.voteGuard().isUnverified(1, 1)).isFalse();
   }
 }

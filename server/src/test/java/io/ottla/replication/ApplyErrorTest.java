@@ -29,18 +29,18 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An error in the middle of an entry: half of it is in the state. */
+/** Tests state machine failures, in particular an error that leaves an entry partially applied. */
 class ApplyErrorTest {
   @TempDir Path directory;
 
   private final ClusterNetwork network =
       new ClusterNetwork(
           UUID.randomUUID(), List.of(new GroupSpec(1, UUID.randomUUID(), List.of(1), 1)));
-  private volatile int failAt = -1;
-  private volatile boolean cannotRestore;
-  private volatile Counting state;
+  private volatile int failAtEntry = -1;
+  private volatile boolean failRestore;
+  private volatile CountingStateMachine stateMachine;
 
-  private RaftBroker start(boolean known, FailureListener onFailed) throws IOException {
+  private RaftBroker start(boolean isExistingMember, FailureListener onFailed) throws IOException {
     RaftBrokerConfig config =
         new RaftBrokerConfig(
             1,
@@ -49,8 +49,8 @@ class ApplyErrorTest {
             new SystemDisk(),
             InstantSource.system(),
             ReplicationSettings.forTests(),
-            known);
-    return RaftBroker.start(config, group -> state = new Counting(), onFailed);
+            isExistingMember);
+    return RaftBroker.start(config, group -> stateMachine = new CountingStateMachine(), onFailed);
   }
 
   private void submit() throws Exception {
@@ -59,29 +59,32 @@ class ApplyErrorTest {
     var _ = network.group(1).submit(term, ByteBuffer.allocate(4)).get(20, TimeUnit.SECONDS);
   }
 
-  private void submitInTerm(ReplicationGroup.Leadership leads) {
-    var _ = network.group(1).submit(leads.term(), ByteBuffer.allocate(4));
+  private void submitInTerm(ReplicationGroup.Leadership leadership) {
+    var _ = network.group(1).submit(leadership.term(), ByteBuffer.allocate(4));
   }
 
-  /** When the entry fails, a checkpoint waits for its turn, and the next entry for its own. */
+  /**
+   * When the entry fails, both a checkpoint and the next entry are already waiting for the state
+   * machine.
+   */
   @Test
-  void noCheckpointIsTakenOfHalfAnEntryAndNoneIsAppliedTwice() throws Exception {
+  void partiallyAppliedEntryIsNeitherCheckpointedNorAppliedTwice() throws Exception {
     CountDownLatch failed = new CountDownLatch(1);
     RaftBroker broker = start(false, (id, reason, cause) -> failed.countDown());
     for (int i = 0; i < 10; i++) {
       submit();
     }
-    Counting first = state;
+    CountingStateMachine original = stateMachine;
     CompletableFuture<Void> checkpoint = new CompletableFuture<>();
-    first.beforeError =
+    original.beforeError =
         () -> {
           long committed = broker.status(1).commitIndex();
           network.group(1).leadership().ifPresent(this::submitInTerm);
           Awaitility.await().until(() -> broker.status(1).commitIndex() > committed);
           Thread.startVirtualThread(() -> checkpointInto(checkpoint, broker));
-          Awaitility.await().until(ApplyErrorTest::aCheckpointWaitsForItsTurn);
+          Awaitility.await().until(ApplyErrorTest::isCheckpointBlocked);
         };
-    failAt = 11;
+    failAtEntry = 11;
 
     submit();
 
@@ -91,70 +94,73 @@ class ApplyErrorTest {
         .withThrowableThat()
         .withStackTraceContaining("state is broken");
     broker.close();
-    assertThat(first.captured).doesNotContain(11);
-    assertThat(first.count).isEqualTo(11);
-    failAt = -1;
-    RaftBroker again = start(true, (id, reason, cause) -> {});
+    assertThat(original.capturedCounts).doesNotContain(11);
+    assertThat(original.count).isEqualTo(11);
+    failAtEntry = -1;
+    RaftBroker restarted = start(true, (id, reason, cause) -> {});
     submit();
-    assertThat(state.count).isEqualTo(13);
-    again.close();
+    assertThat(stateMachine.count).isEqualTo(13);
+    restarted.close();
   }
 
-  private static void checkpointInto(CompletableFuture<Void> done, RaftBroker broker) {
+  private static void checkpointInto(CompletableFuture<Void> future, RaftBroker broker) {
     try {
       broker.checkpoint(1);
-      done.complete(null);
+      future.complete(null);
     } catch (IOException | RuntimeException e) {
-      done.completeExceptionally(e);
+      future.completeExceptionally(e);
     }
   }
 
-  /** Whether the chores' thread is at the lock that an entry is applied under. */
-  private static boolean aCheckpointWaitsForItsTurn() {
+  /**
+   * Returns whether the I/O scheduler thread is waiting for the lock under which entries are
+   * applied.
+   */
+  private static boolean isCheckpointBlocked() {
     return Thread.getAllStackTraces().entrySet().stream()
-        .filter(each -> each.getKey().getName().equals("ottla-chores-1"))
+        .filter(entry -> entry.getKey().getName().equals("ottla-chores-1"))
         .anyMatch(
-            each ->
-                each.getKey().getState() == Thread.State.WAITING
-                    && Arrays.stream(each.getValue())
+            entry ->
+                entry.getKey().getState() == Thread.State.WAITING
+                    && Arrays.stream(entry.getValue())
                         .anyMatch(frame -> frame.getMethodName().equals("capture")));
   }
 
   @Test
-  void aFailedBrokerIsClosedThoughItsListenerThrows() throws Exception {
+  void failedBrokerIsClosedEvenIfListenerThrows() throws Exception {
     RaftBroker broker =
         start(
             false,
             (id, reason, cause) -> {
-              throw new IllegalStateException("the life cycle is shut down");
+              throw new IllegalStateException("injected listener failure");
             });
     submit();
-    failAt = 2;
+    failAtEntry = 2;
     var _ =
         network
             .group(1)
             .submit(network.group(1).leadership().orElseThrow().term(), ByteBuffer.allocate(4));
 
-    Awaitility.await().until(() -> state.closed);
+    Awaitility.await().until(() -> stateMachine.closed);
     broker.close();
   }
 
-  /** It may have taken memory that it shares with others. */
+  /** The state machine may already have reserved memory from a shared pool. */
   @Test
-  void aStateThatCannotBeRestoredIsClosed() {
-    cannotRestore = true;
+  void stateMachineIsClosedIfRestoreFails() {
+    failRestore = true;
 
     assertThatThrownBy(() -> start(false, (id, reason, cause) -> {}))
         .hasMessageContaining("no file descriptor");
-    assertThat(state.closed).isTrue();
+    assertThat(stateMachine.closed).isTrue();
   }
 
   @Test
-  void anErrorInAChoreFailsTheBroker() throws Exception {
+  void errorInCheckpointTaskFailsBroker() throws Exception {
     CountDownLatch failed = new CountDownLatch(1);
     RaftBroker broker = start(false, (id, reason, cause) -> failed.countDown());
     submit();
-    state.errorInCapture = true;
+    stateMachine.failCapture = true;
 
     Awaitility.await()
         .until(
@@ -165,21 +171,24 @@ class ApplyErrorTest {
     broker.close();
   }
 
-  /** Counts entries; the first half of an entry is the count, the second may fail. */
-  private final class Counting implements ReplicatedState {
+  /**
+   * Counts applied entries. An injected error is thrown after the increment, which leaves the entry
+   * partially applied.
+   */
+  private final class CountingStateMachine implements ReplicatedState {
     private volatile int count;
     private volatile boolean closed;
-    private volatile boolean errorInCapture;
+    private volatile boolean failCapture;
 
-    /** Done by the failing entry's thread. */
+    /** Runs on the apply thread just before the injected error. */
     private volatile Runnable beforeError = () -> {};
 
     /** The count at each capture. */
-    private final List<Integer> captured = new CopyOnWriteArrayList<>();
+    private final List<Integer> capturedCounts = new CopyOnWriteArrayList<>();
 
     @Override
     public void restore(Optional<byte[]> checkpoint) throws IOException {
-      if (cannotRestore) {
+      if (failRestore) {
         throw new IOException("no file descriptor");
       }
       count = checkpoint.map(bytes -> ByteBuffer.wrap(bytes).getInt()).orElse(0);
@@ -189,7 +198,7 @@ class ApplyErrorTest {
     public ByteBuffer apply(Entry entry) {
       int next = count + 1;
       count = next;
-      if (next == failAt) {
+      if (next == failAtEntry) {
         beforeError.run();
         throw new OutOfMemoryError("Cannot reserve bytes of direct buffer memory");
       }
@@ -198,18 +207,18 @@ class ApplyErrorTest {
 
     @Override
     public Capture capture() {
-      if (errorInCapture) {
+      if (failCapture) {
         throw new StackOverflowError();
       }
-      int now = count;
-      captured.add(now);
+      int snapshot = count;
+      capturedCounts.add(snapshot);
       return new Capture() {
         @Override
         public void force() {}
 
         @Override
         public byte[] state() {
-          return ByteBuffer.allocate(4).putInt(now).array();
+          return ByteBuffer.allocate(4).putInt(snapshot).array();
         }
 
         @Override
@@ -218,7 +227,7 @@ class ApplyErrorTest {
         }
 
         @Override
-        public void durable() {}
+        public void releaseObsoleteFiles() {}
       };
     }
 

@@ -16,8 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * One broker's disk is damaged while another merely lags: together they are a majority without what
- * was acked. The third has it all, and nobody may lead without it.
+ * Tests elections when one broker's disk is damaged and another broker lags. These two form a
+ * majority that lacks acked entries, so they must not elect a leader without the third, intact
+ * replica.
  */
 class DamagedAndLaggingTest {
   private static final int ROUNDS = Integer.getInteger("ottla.rounds", 1);
@@ -28,40 +29,48 @@ class DamagedAndLaggingTest {
   private final List<String> acked = new ArrayList<>();
 
   @FunctionalInterface
-  private interface Harm {
-    void to(Damage damage) throws IOException;
+  private interface DiskFault {
+    void inject(ReplicaDamage damage) throws IOException;
   }
 
-  private void write(TestCluster cluster, String name, int count) throws Exception {
+  private void write(TestCluster cluster, String prefix, int count) throws Exception {
     for (int i = 0; i < count; i++) {
-      String payload = name + "-" + i + "-" + "x".repeat(1_000);
+      String payload = prefix + "-" + i + "-" + "x".repeat(1_000);
       cluster.submitUntilApplied(1, payload);
       acked.add(payload);
     }
   }
 
-  private static void awaitNoted(TestCluster cluster, int id) {
-    long applied = cluster.brokers.get(id).status(1).appliedIndex();
+  private static void awaitAckWatermark(TestCluster cluster, int id) {
+    long appliedIndex = cluster.brokers.get(id).status(1).appliedIndex();
     Awaitility.await()
         .pollInterval(Duration.ofMillis(20))
         .until(
             () -> {
-              try (AckWatermarks notes =
+              try (AckWatermarks watermarks =
                   AckWatermarks.open(cluster.disk, cluster.brokerDirectory(id), 100 + id)) {
-                return notes.of(cluster.network.spec(1).id()).orElseThrow().end().getIndex()
-                    >= applied;
+                return watermarks
+                        .forGroup(cluster.network.spec(1).id())
+                        .orElseThrow()
+                        .lastDurable()
+                        .getIndex()
+                    >= appliedIndex;
               }
             });
   }
 
-  /** Brokers 1 and 2 have all, broker 3 lags. */
-  private TestCluster lagging(int round) throws Exception {
+  /**
+   * Starts a cluster in which brokers 1 and 2 have all acked entries, while broker 3 is down and
+   * lags.
+   */
+  private TestCluster startWithLaggingBroker(int round) throws Exception {
     acked.clear();
     TestCluster cluster =
-        new TestCluster(directory.resolve("round-" + round), 3, 1, TestCluster.rareCheckpoints())
+        new TestCluster(
+                directory.resolve("round-" + round), 3, 1, TestCluster.withManualCheckpoints())
             .startAll();
     write(cluster, "first", 10);
-    cluster.awaitEqual(1);
+    cluster.awaitConvergence(1);
     cluster.crash(3);
     write(cluster, "away", 10);
     cluster.brokers.get(1).checkpoint(1);
@@ -71,7 +80,7 @@ class DamagedAndLaggingTest {
 
   private void assertNothingIsLost(TestCluster cluster) throws Exception {
     write(cluster, "after", 3);
-    cluster.awaitEqual(1);
+    cluster.awaitConvergence(1);
     for (int id = 1; id <= 3; id++) {
       assertThat(cluster.state(id, 1).payloads())
           .as("seed %d broker %d", seed, id)
@@ -80,29 +89,29 @@ class DamagedAndLaggingTest {
     assertThat(cluster.failures).as("seed %d", seed).isEmpty();
   }
 
-  private void startedTogetherNothingIsLost(Harm harm) throws Exception {
+  private void assertFullRestartLosesNothing(DiskFault fault) throws Exception {
     for (int round = 0; round < ROUNDS; round++) {
-      try (TestCluster cluster = lagging(round)) {
+      try (TestCluster cluster = startWithLaggingBroker(round)) {
         cluster.crashAll();
-        harm.to(new Damage(cluster, 1));
-        List<Integer> order = new ArrayList<>(List.of(1, 2, 3));
-        Collections.shuffle(order, random);
+        fault.inject(new ReplicaDamage(cluster, 1));
+        List<Integer> startOrder = new ArrayList<>(List.of(1, 2, 3));
+        Collections.shuffle(startOrder, random);
 
-        cluster.startTogether(order);
+        cluster.startConcurrently(startOrder);
 
         assertNothingIsLost(cluster);
       }
     }
   }
 
-  /** Better no leader than one without the events. */
-  private void withoutTheHolderNobodyLeads(Harm harm) throws Exception {
-    try (TestCluster cluster = lagging(0)) {
-      awaitNoted(cluster, 1);
+  /** Asserts that the group has no leader until broker 2, which has all acked entries, is back. */
+  private void assertElectionWaitsForIntactReplica(DiskFault fault) throws Exception {
+    try (TestCluster cluster = startWithLaggingBroker(0)) {
+      awaitAckWatermark(cluster, 1);
       cluster.crashAll();
-      harm.to(new Damage(cluster, 1));
+      fault.inject(new ReplicaDamage(cluster, 1));
 
-      cluster.startTogether(List.of(1, 3));
+      cluster.startConcurrently(List.of(1, 3));
 
       assertNoLeader(cluster);
       cluster.start(2, true);
@@ -117,33 +126,34 @@ class DamagedAndLaggingTest {
         .until(() -> cluster.network.group(1).leadership().isEmpty());
   }
 
-  private static void loseJournalAndCheckpoints(Damage damage) throws IOException {
+  private static void deleteJournalAndCheckpoints(ReplicaDamage damage) throws IOException {
     damage.deleteJournalFiles();
     damage.deleteCheckpoints();
   }
 
   @Test
-  void anOldCopyOfABrokerElectsNobodyWithLess() throws Exception {
+  void brokerRestoredFromStaleCopyDoesNotElectStaleLeader() throws Exception {
     for (int round = 0; round < ROUNDS; round++) {
       try (TestCluster cluster =
-          new TestCluster(directory.resolve("round-" + round), 3, 1, TestCluster.rareCheckpoints())
+          new TestCluster(
+                  directory.resolve("round-" + round), 3, 1, TestCluster.withManualCheckpoints())
               .startAll()) {
         acked.clear();
         write(cluster, "first", 10);
-        cluster.awaitEqual(1);
+        cluster.awaitConvergence(1);
         cluster.crashAll();
-        Path copy = directory.resolve("copy");
-        Damage.copy(cluster.brokerDirectory(1), copy);
-        cluster.startTogether(List.of(1, 2, 3));
+        Path staleCopy = directory.resolve("copy");
+        ReplicaDamage.copyDirectory(cluster.brokerDirectory(1), staleCopy);
+        cluster.startConcurrently(List.of(1, 2, 3));
         write(cluster, "then", 3);
         cluster.crash(3);
         write(cluster, "away", 20);
         cluster.crashAll();
-        Damage.copy(copy, cluster.brokerDirectory(1));
-        List<Integer> order = new ArrayList<>(List.of(1, 2, 3));
-        Collections.shuffle(order, random);
+        ReplicaDamage.copyDirectory(staleCopy, cluster.brokerDirectory(1));
+        List<Integer> startOrder = new ArrayList<>(List.of(1, 2, 3));
+        Collections.shuffle(startOrder, random);
 
-        cluster.startTogether(order);
+        cluster.startConcurrently(startOrder);
 
         assertNothingIsLost(cluster);
       }
@@ -151,54 +161,54 @@ class DamagedAndLaggingTest {
   }
 
   @Test
-  void aLostJournalWithItsCheckpointsElectsNobodyWithLess() throws Exception {
-    startedTogetherNothingIsLost(DamagedAndLaggingTest::loseJournalAndCheckpoints);
+  void replicaWithoutJournalAndCheckpointsDoesNotElectStaleLeader() throws Exception {
+    assertFullRestartLosesNothing(DamagedAndLaggingTest::deleteJournalAndCheckpoints);
   }
 
   @Test
-  void aZeroedTailElectsNobodyWithLess() throws Exception {
-    startedTogetherNothingIsLost(damage -> damage.zeroTail(3_000));
+  void replicaWithZeroedJournalTailDoesNotElectStaleLeader() throws Exception {
+    assertFullRestartLosesNothing(damage -> damage.zeroTail(3_000));
   }
 
   @Test
-  void aLostJournalDoesNotVoteWhileTheHolderIsAway() throws Exception {
-    withoutTheHolderNobodyLeads(DamagedAndLaggingTest::loseJournalAndCheckpoints);
+  void electionWaitsForIntactReplicaAfterLossOfJournalAndCheckpoints() throws Exception {
+    assertElectionWaitsForIntactReplica(DamagedAndLaggingTest::deleteJournalAndCheckpoints);
   }
 
   @Test
-  void aLostJournalUnderACheckpointDoesNotVoteWhileTheHolderIsAway() throws Exception {
-    withoutTheHolderNobodyLeads(Damage::deleteJournalFiles);
+  void electionWaitsForIntactReplicaAfterLossOfJournalFiles() throws Exception {
+    assertElectionWaitsForIntactReplica(ReplicaDamage::deleteJournalFiles);
   }
 
   @Test
-  void aLostJournalDirectoryDoesNotVoteWhileTheHolderIsAway() throws Exception {
-    withoutTheHolderNobodyLeads(Damage::deleteJournalDirectory);
+  void electionWaitsForIntactReplicaAfterLossOfJournalDirectory() throws Exception {
+    assertElectionWaitsForIntactReplica(ReplicaDamage::deleteJournalDirectory);
   }
 
   @Test
-  void aZeroedTailDoesNotVoteWhileTheHolderIsAway() throws Exception {
-    withoutTheHolderNobodyLeads(damage -> damage.zeroTail(3_000));
+  void electionWaitsForIntactReplicaAfterJournalTailIsZeroed() throws Exception {
+    assertElectionWaitsForIntactReplica(damage -> damage.zeroTail(3_000));
   }
 
   @Test
-  void aReplicaOfWhichNothingIsNotedVotesOnlyWhenAllAreHere() throws Exception {
-    withoutTheHolderNobodyLeads(
+  void replicaWithoutAckWatermarkVotesOnlyWhenAllMembersAreUp() throws Exception {
+    assertElectionWaitsForIntactReplica(
         damage -> {
           damage.zeroTail(3_000);
-          Files.delete(damage.note());
+          Files.delete(damage.ackWatermarkFile());
         });
   }
 
   @Test
-  void aGroupThatTwoBrokersLostIsRefusedAndNeverServedEmpty() throws Exception {
-    try (TestCluster cluster = lagging(0)) {
+  void groupStaysOfflineWhenTwoReplicasLoseTheirData() throws Exception {
+    try (TestCluster cluster = startWithLaggingBroker(0)) {
       cluster.start(3, true);
-      cluster.awaitEqual(1);
+      cluster.awaitConvergence(1);
       cluster.crashAll();
-      loseJournalAndCheckpoints(new Damage(cluster, 1));
-      loseJournalAndCheckpoints(new Damage(cluster, 2));
+      deleteJournalAndCheckpoints(new ReplicaDamage(cluster, 1));
+      deleteJournalAndCheckpoints(new ReplicaDamage(cluster, 2));
 
-      cluster.startTogether(List.of(1, 2, 3));
+      cluster.startConcurrently(List.of(1, 2, 3));
 
       assertNoLeader(cluster);
       assertThat(cluster.brokers.get(1).status(1).running()).isFalse();
@@ -208,65 +218,66 @@ class DamagedAndLaggingTest {
   }
 
   @Test
-  void dataWithoutNotesStarts() throws Exception {
-    try (TestCluster cluster = lagging(0)) {
+  void clusterRestartsWithoutAckWatermarkFiles() throws Exception {
+    try (TestCluster cluster = startWithLaggingBroker(0)) {
       cluster.crashAll();
       for (int id = 1; id <= 3; id++) {
-        Files.delete(new Damage(cluster, id).note());
+        Files.delete(new ReplicaDamage(cluster, id).ackWatermarkFile());
       }
 
-      cluster.startTogether(List.of(3, 2, 1));
+      cluster.startConcurrently(List.of(3, 2, 1));
 
       assertNothingIsLost(cluster);
-      awaitNoted(cluster, 1);
-      awaitNoted(cluster, 3);
+      awaitAckWatermark(cluster, 1);
+      awaitAckWatermark(cluster, 3);
     }
   }
 
   @Test
-  void whateverHappensToOneMemberWhileAnotherLagsNoAckedEntryIsLost() throws Exception {
+  void randomDamageToOneReplicaWhileAnotherLagsLosesNoAckedEntry() throws Exception {
     int rounds = Integer.getInteger("ottla.rounds", 2);
     for (int round = 0; round < rounds; round++) {
-      try (TestCluster cluster = lagging(round)) {
+      try (TestCluster cluster = startWithLaggingBroker(round)) {
         cluster.crashAll();
-        List<String> done = harmAtRandom(new Damage(cluster, 1));
-        List<Integer> order = new ArrayList<>(List.of(1, 2, 3));
-        Collections.shuffle(order, random);
+        List<String> faults = injectRandomFaults(new ReplicaDamage(cluster, 1));
+        List<Integer> startOrder = new ArrayList<>(List.of(1, 2, 3));
+        Collections.shuffle(startOrder, random);
 
-        cluster.startTogether(order);
+        cluster.startConcurrently(startOrder);
 
         try {
           assertNothingIsLost(cluster);
         } catch (Exception | AssertionError e) {
-          throw new AssertionError("seed " + seed + " round " + round + ": " + done, e);
+          throw new AssertionError("seed " + seed + " round " + round + ": " + faults, e);
         }
       }
     }
   }
 
-  private List<String> harmAtRandom(Damage damage) throws IOException {
-    List<String> done = new ArrayList<>();
-    for (int more = 1 + random.nextInt(3); more > 0; more--) {
+  private List<String> injectRandomFaults(ReplicaDamage damage) throws IOException {
+    List<String> faults = new ArrayList<>();
+    for (int remaining = 1 + random.nextInt(3); remaining > 0; remaining--) {
       switch (random.nextInt(7)) {
-        case 0 -> done.add(Damage.atRandom(damage.note(), random));
-        case 1 -> done.add(Damage.atRandom(damage.vote(), random));
-        case 2 -> done.add(Damage.atRandom(damage.configuration(), random));
+        case 0 -> faults.add(ReplicaDamage.damageRandomly(damage.ackWatermarkFile(), random));
+        case 1 -> faults.add(ReplicaDamage.damageRandomly(damage.voteFile(), random));
+        case 2 -> faults.add(ReplicaDamage.damageRandomly(damage.configurationFile(), random));
         case 3 -> {
           damage.zeroTail(1 + random.nextInt(5_000));
-          done.add("zeroed tail");
+          faults.add("zeroed tail");
         }
         case 4 -> {
           damage.deleteJournalFiles();
-          done.add("deleted all journal files");
+          faults.add("deleted all journal files");
         }
         default -> {
           List<Path> files = damage.journalFiles();
           if (!files.isEmpty()) {
-            done.add(Damage.atRandom(files.get(random.nextInt(files.size())), random));
+            faults.add(
+                ReplicaDamage.damageRandomly(files.get(random.nextInt(files.size())), random));
           }
         }
       }
     }
-    return done;
+    return faults;
   }
 }

@@ -52,12 +52,12 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.LifeCycle;
 
 /**
- * The engine's part of one replica, as a test wants it: the journal is a map in memory, and the
- * test says who leads. Thread-safe.
+ * A fake Ratis division, which is the Raft state of one replica. The journal is an in-memory map,
+ * and the test sets the role and the term. Thread-safe.
  */
 public final class FakeDivision {
-  /** The answer that stands for the interface's own method. */
-  private static final Object DEFAULT = new Object();
+  /** Sentinel that a handler returns to delegate to the interface's default method. */
+  private static final Object CALL_DEFAULT_METHOD = new Object();
 
   private final ClusterNetwork network;
   private final GroupSpec spec;
@@ -66,51 +66,51 @@ public final class FakeDivision {
   /** The term of each entry, by index. */
   public final ConcurrentNavigableMap<Long, Long> journal = new ConcurrentSkipListMap<>();
 
-  /** The commit index that this replica knows of each other member, by broker. */
-  public final Map<Integer, Long> commitsOfOthers = new ConcurrentSkipListMap<>();
+  /** The commit indexes of the other members as last reported to this replica, by broker id. */
+  public final Map<Integer, Long> peerCommitIndexes = new ConcurrentSkipListMap<>();
 
   public volatile long term = 1;
-  public volatile long committed = -1;
+  public volatile long commitIndex = -1;
   public volatile boolean alive = true;
-  public volatile boolean leads;
-  public volatile boolean ready;
-  public volatile long[] matching;
+  public volatile boolean isLeader;
+  public volatile boolean isLeaderReady;
+  public volatile long[] followerMatchIndexes;
 
-  /** Answers the requests of a leader. */
+  /** Handles AppendEntries requests. */
   public volatile Function<AppendEntriesRequestProto, CompletableFuture<AppendEntriesReplyProto>>
       onAppend = _ -> new CompletableFuture<>();
 
-  /** Answers the requests of a submitter. */
+  /** Handles client requests. */
   public volatile Function<RaftClientRequest, CompletableFuture<RaftClientReply>> onSubmit =
       _ -> new CompletableFuture<>();
 
-  /** Answers the requests of a candidate. */
+  /** Handles RequestVote requests. */
   public volatile Function<RequestVoteRequestProto, RequestVoteReplyProto> onVote =
       _ -> RequestVoteReplyProto.getDefaultInstance();
 
-  /** Answers the requests to stand for election. */
-  public volatile Function<StartLeaderElectionRequestProto, StartLeaderElectionReplyProto> onStand =
-      _ -> StartLeaderElectionReplyProto.getDefaultInstance();
+  /** Handles requests to start an election. */
+  public volatile Function<StartLeaderElectionRequestProto, StartLeaderElectionReplyProto>
+      onStartElection = _ -> StartLeaderElectionReplyProto.getDefaultInstance();
 
-  /** Answers the requests to hand leadership over. */
+  /** Handles leadership transfer requests. */
   public volatile Function<TransferLeadershipRequest, CompletableFuture<RaftClientReply>>
       onTransfer = _ -> new CompletableFuture<>();
 
-  public final RaftServer server = proxy(this::ofServer, RaftServer.class);
+  public final RaftServer server = proxy(this::handleServerCall, RaftServer.class);
   public final RaftServer.Division division =
       proxy(
-          this::ofDivision,
+          this::handleDivisionCall,
           RaftServer.Division.class,
           RaftServerAsynchronousProtocol.class,
           RaftClientAsynchronousProtocol.class);
-  private final RaftLog log = proxy(this::ofLog, RaftLog.class);
-  private final DivisionInfo info = proxy(this::ofInfo, DivisionInfo.class);
+  private final RaftLog log = proxy(this::handleLogCall, RaftLog.class);
+  private final DivisionInfo info = proxy(this::handleInfoCall, DivisionInfo.class);
   private volatile GroupReplica replica;
 
-  /** Answers a call by its method's name. */
+  /** Handles the method calls of a proxy. */
   @FunctionalInterface
-  public interface Answers {
-    Object to(String name, Object[] arguments) throws Exception;
+  public interface CallHandler {
+    Object handle(String methodName, Object[] arguments) throws Exception;
   }
 
   public FakeDivision(ClusterNetwork network, GroupSpec spec, int brokerId) {
@@ -119,8 +119,9 @@ public final class FakeDivision {
     this.brokerId = brokerId;
   }
 
-  /** Makes the replica of a broker in this directory, which has its place in the engine already. */
-  public GroupReplica replica(Path broker, ReplicatedState state, FailureListener onFailed)
+  /** Creates a replica in the given broker directory and initializes it with this division. */
+  public GroupReplica createReplica(
+      Path brokerDirectory, ReplicatedState state, FailureListener failureListener)
       throws IOException {
     replica =
         new GroupReplica(
@@ -128,11 +129,13 @@ public final class FakeDivision {
             spec,
             new SystemDisk(),
             state,
-            network.ledGroup(spec.number()),
+            network.localGroup(spec.number()),
             InstantSource.system(),
-            onFailed);
+            failureListener);
     RaftStorageDirectory directory =
-        proxy((_, _) -> broker.resolve("raft/group/current").toFile(), RaftStorageDirectory.class);
+        proxy(
+            (_, _) -> brokerDirectory.resolve("raft/group/current").toFile(),
+            RaftStorageDirectory.class);
     replica.initialize(server, groupId(), proxy((_, _) -> directory, RaftStorage.class));
     return replica;
   }
@@ -144,11 +147,11 @@ public final class FakeDivision {
   /** Appends entries of the current term. */
   public void append(int count) {
     for (int i = 0; i < count; i++) {
-      journal.put(next(), term);
+      journal.put(nextIndex(), term);
     }
   }
 
-  /** Lets the replica apply an entry of the current term. */
+  /** Applies an empty entry of the current term to the replica, at the given index. */
   public CompletableFuture<Message> apply(long index) {
     ByteString data = new Envelope(term, -1, 0, 0, ByteString.EMPTY).toBytes();
     return replica.applyTransaction(
@@ -165,14 +168,14 @@ public final class FakeDivision {
             .build());
   }
 
-  private long next() {
+  private long nextIndex() {
     return journal.isEmpty() ? 0 : journal.lastKey() + 1;
   }
 
-  /** Makes an object whose methods the answers define. */
-  @SuppressWarnings("ReferenceEquality") // a fake equals only itself
-  public static <T> T proxy(Answers answers, Class<T> type, Class<?>... more) {
-    List<Class<?>> types = new ArrayList<>(List.of(more));
+  /** Creates a proxy that implements the given interfaces by delegating to the handler. */
+  @SuppressWarnings("ReferenceEquality") // proxies are compared by identity
+  public static <T> T proxy(CallHandler handler, Class<T> type, Class<?>... additionalTypes) {
+    List<Class<?>> types = new ArrayList<>(List.of(additionalTypes));
     types.add(type);
     return type.cast(
         Proxy.newProxyInstance(
@@ -186,92 +189,96 @@ public final class FakeDivision {
                   default -> "fake " + type.getSimpleName();
                 };
               }
-              Object answer = answers.to(method.getName(), arguments);
-              if (answer == DEFAULT && !method.isDefault()) {
-                throw new AssertionError("unexpected: " + method);
+              Object result = handler.handle(method.getName(), arguments);
+              if (result == CALL_DEFAULT_METHOD && !method.isDefault()) {
+                throw new AssertionError("unexpected call: " + method);
               }
-              return answer == DEFAULT
+              return result == CALL_DEFAULT_METHOD
                   ? InvocationHandler.invokeDefault(self, method, arguments)
-                  : answer;
+                  : result;
             }));
   }
 
-  private Object ofServer(String name, Object[] arguments) {
-    return switch (name) {
+  private Object handleServerCall(String methodName, Object[] arguments) {
+    return switch (methodName) {
       case "getId" -> network.peerId(brokerId);
       case "getDivision" -> division;
       case "getProperties" -> RaftSettings.properties(ReplicationSettings.forTests(), Path.of(""));
       case "requestVote" -> onVote.apply((RequestVoteRequestProto) arguments[0]);
-      case "startLeaderElection" -> onStand.apply((StartLeaderElectionRequestProto) arguments[0]);
+      case "startLeaderElection" ->
+          onStartElection.apply((StartLeaderElectionRequestProto) arguments[0]);
       case "transferLeadershipAsync" -> onTransfer.apply((TransferLeadershipRequest) arguments[0]);
-      default -> DEFAULT;
+      default -> CALL_DEFAULT_METHOD;
     };
   }
 
-  private Object ofDivision(String name, Object[] arguments) {
-    return switch (name) {
+  private Object handleDivisionCall(String methodName, Object[] arguments) {
+    return switch (methodName) {
       case "getMemberId" -> RaftGroupMemberId.valueOf(network.peerId(brokerId), groupId());
       case "getGroup" -> network.raftGroup(spec);
       case "getInfo" -> info;
       case "getRaftLog" -> log;
       case "getStateMachine" -> replica;
       case "getRaftServer" -> server;
-      case "getCommitInfos" -> commits();
+      case "getCommitInfos" -> commitInfos();
       case "appendEntriesAsync" -> onAppend.apply((AppendEntriesRequestProto) arguments[0]);
       case "submitClientRequestAsync" -> onSubmit.apply((RaftClientRequest) arguments[0]);
-      default -> DEFAULT;
+      default -> CALL_DEFAULT_METHOD;
     };
   }
 
-  private List<CommitInfoProto> commits() {
-    List<CommitInfoProto> commits = new ArrayList<>();
-    commits.add(commit(network.peerId(brokerId), committed));
-    commitsOfOthers.forEach((id, index) -> commits.add(commit(network.peerId(id), index)));
-    return commits;
+  private List<CommitInfoProto> commitInfos() {
+    List<CommitInfoProto> commitInfos = new ArrayList<>();
+    commitInfos.add(commitInfo(network.peerId(brokerId), commitIndex));
+    peerCommitIndexes.forEach(
+        (id, index) -> commitInfos.add(commitInfo(network.peerId(id), index)));
+    return commitInfos;
   }
 
-  private static CommitInfoProto commit(RaftPeerId id, long index) {
+  private static CommitInfoProto commitInfo(RaftPeerId id, long index) {
     return CommitInfoProto.newBuilder()
         .setServer(RaftPeerProto.newBuilder().setId(id.toByteString()))
         .setCommitIndex(index)
         .build();
   }
 
-  private Object ofInfo(String name, Object[] arguments) {
-    return switch (name) {
-      case "getCurrentRole" -> leads ? RaftPeerRole.LEADER : RaftPeerRole.FOLLOWER;
-      case "isLeaderReady" -> leads && ready;
+  private Object handleInfoCall(String methodName, Object[] arguments) {
+    return switch (methodName) {
+      case "getCurrentRole" -> isLeader ? RaftPeerRole.LEADER : RaftPeerRole.FOLLOWER;
+      case "isLeaderReady" -> isLeader && isLeaderReady;
       case "getLifeCycleState" -> alive ? LifeCycle.State.RUNNING : LifeCycle.State.CLOSED;
       case "getCurrentTerm" -> term;
-      case "getFollowerMatchIndices" -> leads ? matching : null;
-      default -> DEFAULT;
+      case "getFollowerMatchIndices" -> isLeader ? followerMatchIndexes : null;
+      default -> CALL_DEFAULT_METHOD;
     };
   }
 
-  private Object ofLog(String name, Object[] arguments) {
-    return switch (name) {
+  private Object handleLogCall(String methodName, Object[] arguments) {
+    return switch (methodName) {
       case "isOpened" -> alive;
-      case "getTermIndex" -> entry((Long) arguments[0]);
-      case "get" -> proto((Long) arguments[0]);
+      case "getTermIndex" -> termIndexAt((Long) arguments[0]);
+      case "get" -> entryAt((Long) arguments[0]);
       case "getStartIndex" -> journal.isEmpty() ? 0L : journal.firstKey();
-      case "getLastEntryTermIndex" -> journal.isEmpty() ? null : entry(journal.lastKey());
-      case "getFlushIndex" -> next() - 1;
-      case "getLastCommittedIndex" -> committed;
+      case "getLastEntryTermIndex" -> journal.isEmpty() ? null : termIndexAt(journal.lastKey());
+      case "getFlushIndex" -> nextIndex() - 1;
+      case "getLastCommittedIndex" -> commitIndex;
       case "purge" -> {
         journal.headMap((Long) arguments[0], true).clear();
         yield CompletableFuture.completedFuture((Long) arguments[0]);
       }
-      default -> DEFAULT;
+      default -> CALL_DEFAULT_METHOD;
     };
   }
 
-  private TermIndex entry(long index) {
-    Long found = journal.get(index);
-    return found == null ? null : TermIndex.valueOf(found, index);
+  private TermIndex termIndexAt(long index) {
+    Long entryTerm = journal.get(index);
+    return entryTerm == null ? null : TermIndex.valueOf(entryTerm, index);
   }
 
-  private LogEntryProto proto(long index) {
-    Long found = journal.get(index);
-    return found == null ? null : LogEntryProto.newBuilder().setTerm(found).setIndex(index).build();
+  private LogEntryProto entryAt(long index) {
+    Long entryTerm = journal.get(index);
+    return entryTerm == null
+        ? null
+        : LogEntryProto.newBuilder().setTerm(entryTerm).setIndex(index).build();
   }
 }

@@ -5,34 +5,39 @@ import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.transport.BrokerLink;
 import io.ottla.replication.transport.ReplicaSource;
-import io.ottla.replication.transport.ReplicaSource.Needed;
+import io.ottla.replication.transport.ReplicaSource.Requirement;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.ratis.server.protocol.TermIndex;
 
-/** The link to a broker whose status the test sets. Thread-safe. */
+/**
+ * A fake broker link that returns a status set by the test and records rebuild requests.
+ * Thread-safe.
+ */
 public final class FakeLink implements BrokerLink {
   private final int brokerId;
   public volatile ReplicaStatus status = ReplicaStatus.ABSENT;
   public volatile boolean stopping;
 
-  /** The groups whose replicas were told to rebuild, once for each call. */
-  public final List<Integer> rebuilds = new CopyOnWriteArrayList<>();
+  /** The group number passed to each call of {@link #rebuildLagging}. */
+  public final List<Integer> laggingRebuilds = new CopyOnWriteArrayList<>();
 
-  /** The entries that the broker's replicas were told to have lost, once for each call. */
-  public final List<TermIndex> lost = new CopyOnWriteArrayList<>();
+  /** The acked entry passed to each call of {@link #rebuildIfMissing}. */
+  public final List<TermIndex> lostEntries = new CopyOnWriteArrayList<>();
 
-  /** Done when the broker is to force its vote. */
+  /** Runs whenever the broker would fsync its vote. */
   public volatile IoTask onForceVote = () -> {};
 
   public FakeLink(int brokerId) {
     this.brokerId = brokerId;
   }
 
-  /** Makes the status that of a replica that runs well and has applied everything up to here. */
-  public FakeLink at(long index) {
+  /**
+   * Sets the status to that of a healthy follower that has applied all entries up to {@code index}.
+   */
+  public FakeLink caughtUpTo(long index) {
     status = new ReplicaStatus(true, index, index, 1, false, true, "");
     return this;
   }
@@ -53,25 +58,25 @@ public final class FakeLink implements BrokerLink {
   }
 
   @Override
-  public Optional<ReplicaSource> source(int group, Needed needed) {
+  public Optional<ReplicaSource> openSource(int group, Requirement requirement) {
     return Optional.empty();
   }
 
   @Override
   public void rebuildLagging(int group) {
-    rebuilds.add(group);
+    laggingRebuilds.add(group);
   }
 
   @Override
-  public void rebuildLost(int group, TermIndex acked) {
-    lost.add(acked);
+  public void rebuildIfMissing(int group, TermIndex acked) {
+    lostEntries.add(acked);
   }
 
   @Override
-  public void forceVote(GroupSpec spec) throws IOException {
+  public void syncVote(GroupSpec spec) throws IOException {
     onForceVote.run();
   }
 
   @Override
-  public void voted(GroupSpec spec) {}
+  public void onVoted(GroupSpec spec) {}
 }

@@ -7,38 +7,39 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * The machine's disk, of which a part can be made to hang: what is asked of names below it then
- * does not answer until it is let go. Files that are open already go on. Thread-safe.
+ * Wraps the system disk so that operations on paths under selected directories block until {@link
+ * #resume} is called. I/O on files that are already open is not affected. Thread-safe.
  */
 public final class HangingDisk implements AutoCloseable {
-  private volatile CountDownLatch goesOn = new CountDownLatch(1);
-  private volatile List<Path> hangsBelow = List.of();
+  private volatile CountDownLatch resumeLatch = new CountDownLatch(1);
+  private volatile List<Path> hangingDirectories = List.of();
 
   public Disk disk() {
     return HookedDisk.before(
         (_, path) -> {
-          CountDownLatch end = goesOn;
-          if (hangsBelow.stream().anyMatch(path::startsWith)) {
-            Uninterruptibles.await(end::await);
+          CountDownLatch latch = resumeLatch;
+          if (hangingDirectories.stream().anyMatch(path::startsWith)) {
+            Uninterruptibles.await(latch::await);
           }
         });
   }
 
-  public void hang(Path... below) {
-    hangsBelow = List.of(below);
+  /** Blocks subsequent operations under the given directories, replacing any earlier selection. */
+  public void hang(Path... directories) {
+    hangingDirectories = List.of(directories);
   }
 
-  /** It goes on, and may be made to hang again. */
-  public void letGo() {
-    hangsBelow = List.of();
-    CountDownLatch end = goesOn;
-    goesOn = new CountDownLatch(1);
-    end.countDown();
+  /** Unblocks all operations. {@link #hang} may be called again afterwards. */
+  public void resume() {
+    hangingDirectories = List.of();
+    CountDownLatch latch = resumeLatch;
+    resumeLatch = new CountDownLatch(1);
+    latch.countDown();
   }
 
-  /** It goes on for good. */
+  /** Unblocks all current and future operations. */
   @Override
   public void close() {
-    goesOn.countDown();
+    resumeLatch.countDown();
   }
 }

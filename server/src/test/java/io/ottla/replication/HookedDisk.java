@@ -7,14 +7,14 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 
-/** The machine's disk, with something that a test does around each operation. */
+/** Creates wrappers of the system disk that call a hook before or after each operation. */
 final class HookedDisk {
   private HookedDisk() {}
 
-  /** Told of an operation by its name, and of the first path that it is about. */
+  /** Receives the name of the {@link Disk} method and its first path argument. */
   @FunctionalInterface
   interface Hook {
-    void at(String operation, Path path) throws IOException;
+    void onOperation(String operation, Path path) throws IOException;
   }
 
   static Disk before(Hook hook) {
@@ -26,16 +26,16 @@ final class HookedDisk {
   }
 
   private static Disk of(Hook before, Hook after) {
-    Disk real = new SystemDisk();
+    Disk delegate = new SystemDisk();
     return (Disk)
         Proxy.newProxyInstance(
             Disk.class.getClassLoader(),
             new Class<?>[] {Disk.class},
             (_, method, arguments) -> {
-              before.at(method.getName(), (Path) arguments[0]);
+              before.onOperation(method.getName(), (Path) arguments[0]);
               try {
-                Object result = method.invoke(real, arguments);
-                after.at(method.getName(), (Path) arguments[0]);
+                Object result = method.invoke(delegate, arguments);
+                after.onOperation(method.getName(), (Path) arguments[0]);
                 return result;
               } catch (InvocationTargetException e) {
                 throw e.getCause();

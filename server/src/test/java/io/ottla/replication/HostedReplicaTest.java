@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicatedState;
 import io.ottla.replication.transport.ClusterNetwork;
-import io.ottla.replication.transport.ReplicaSource.Needed;
+import io.ottla.replication.transport.ReplicaSource.Requirement;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
@@ -14,25 +14,30 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** From which replica, and from which index on, another one may be rebuilt. */
+/**
+ * Tests which replicas qualify as a rebuild source, and the minimum index that their checkpoint
+ * must cover.
+ */
 class HostedReplicaTest {
-  private static final Needed SOME = new Needed(TermIndex.valueOf(2, 10), false);
-  private static final Needed PERHAPS_MORE = new Needed(TermIndex.valueOf(2, 10), true);
+  private static final Requirement KNOWN_JOURNAL_END =
+      new Requirement(TermIndex.valueOf(2, 10), false);
+  private static final Requirement MAY_HAVE_ACKED_MORE =
+      new Requirement(TermIndex.valueOf(2, 10), true);
 
   @TempDir Path directory;
 
   private final GroupSpec spec = new GroupSpec(1, UUID.randomUUID(), List.of(1, 2, 3), 1);
   private final ClusterNetwork network = new ClusterNetwork(UUID.randomUUID(), List.of(spec));
-  private final FakeDivision engine = new FakeDivision(network, spec, 1);
+  private final FakeDivision ratis = new FakeDivision(network, spec, 1);
   private HostedReplica source;
 
   @BeforeEach
-  void itHasAppliedTwelveEntries() throws Exception {
-    engine.term = 2;
-    engine.committed = 12;
+  void createSourceAtIndexTwelve() throws Exception {
+    ratis.term = 2;
+    ratis.commitIndex = 12;
     source =
         new HostedReplica(
-            engine.replica(
+            ratis.createReplica(
                 directory,
                 FakeDivision.proxy((_, _) -> null, ReplicatedState.class),
                 (_, _, _) -> {}),
@@ -41,39 +46,40 @@ class HostedReplicaTest {
   }
 
   @Test
-  void anyReplicaThatHasEnoughServesOneWhoseJournalIsKnown() {
-    assertThat(source.leastIndexFor(SOME)).hasValue(-1);
-    assertThat(source.leastIndexFor(new Needed(TermIndex.valueOf(2, 13), false))).isEmpty();
+  void anyCaughtUpReplicaIsSourceIfTargetJournalEndIsKnown() {
+    assertThat(source.minCheckpointIndex(KNOWN_JOURNAL_END)).hasValue(-1);
+    assertThat(source.minCheckpointIndex(new Requirement(TermIndex.valueOf(2, 13), false)))
+        .isEmpty();
   }
 
   @Test
-  void onlyAReadyLeaderServesOneThatMayHaveAckedMoreThanIsKnown() {
-    assertThat(source.leastIndexFor(PERHAPS_MORE)).isEmpty();
+  void onlyReadyLeaderIsSourceIfTargetMayHaveAckedMore() {
+    assertThat(source.minCheckpointIndex(MAY_HAVE_ACKED_MORE)).isEmpty();
 
-    engine.leads = true;
-    engine.matching = new long[] {12, 11};
-    assertThat(source.leastIndexFor(PERHAPS_MORE)).isEmpty();
+    ratis.isLeader = true;
+    ratis.followerMatchIndexes = new long[] {12, 11};
+    assertThat(source.minCheckpointIndex(MAY_HAVE_ACKED_MORE)).isEmpty();
 
-    engine.ready = true;
-    assertThat(source.leastIndexFor(PERHAPS_MORE)).hasValue(12);
+    ratis.isLeaderReady = true;
+    assertThat(source.minCheckpointIndex(MAY_HAVE_ACKED_MORE)).hasValue(12);
   }
 
-  /** The lost replica's ack can still make an entry committed. */
+  /** An ack that the replica sent before losing its data can still commit an entry. */
   @Test
-  void aLeaderServesItOnlyWithAllThatItHasCountedWithTheAcksOfOthers() {
-    engine.leads = true;
-    engine.ready = true;
-    engine.matching = new long[] {14, 3};
-    assertThat(source.leastIndexFor(PERHAPS_MORE)).isEmpty();
+  void leaderIsSourceOnlyAfterApplyingHighestFollowerMatchIndex() {
+    ratis.isLeader = true;
+    ratis.isLeaderReady = true;
+    ratis.followerMatchIndexes = new long[] {14, 3};
+    assertThat(source.minCheckpointIndex(MAY_HAVE_ACKED_MORE)).isEmpty();
 
     source.replica().notifyTermIndexUpdated(2, 14);
-    assertThat(source.leastIndexFor(PERHAPS_MORE)).hasValue(14);
+    assertThat(source.minCheckpointIndex(MAY_HAVE_ACKED_MORE)).hasValue(14);
   }
 
   @Test
-  void aReplicaThatTakesNoPartServesNobody() {
-    engine.alive = false;
+  void closedReplicaIsNotSource() {
+    ratis.alive = false;
 
-    assertThat(source.leastIndexFor(SOME)).isEmpty();
+    assertThat(source.minCheckpointIndex(KNOWN_JOURNAL_END)).isEmpty();
   }
 }

@@ -10,28 +10,30 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class IdleClusterTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   @TempDir Path directory;
 
   @Test
-  void anIdleGroupKeepsItsLeaderAndSurvivesItsCrash() throws Exception {
-    Duration timeout = Duration.ofSeconds(2);
-    try (var cluster = new TestCluster(directory, 3, 1, TestCluster.patient(timeout)).startAll()) {
+  void idleGroupKeepsLeaderAndFailsOverWhenItCrashes() throws Exception {
+    Duration electionTimeout = Duration.ofSeconds(2);
+    try (var cluster =
+        new TestCluster(directory, 3, 1, TestCluster.withElectionTimeout(electionTimeout))
+            .startAll()) {
       cluster.submitUntilApplied(1, "before");
-      await().atMost(PATIENCE).until(cluster.network.activity()::isIdle);
+      await().atMost(TIMEOUT).until(cluster.network.idleTracker()::isIdle);
       Leadership leader = cluster.awaitLeader(1);
 
-      // Without heartbeats, the leader would step down, which is activity.
+      // If heartbeats stopped, the leader would step down and the cluster would no longer be idle.
       await()
-          .during(timeout.multipliedBy(3))
-          .atMost(PATIENCE)
-          .until(cluster.network.activity()::isIdle);
+          .during(electionTimeout.multipliedBy(3))
+          .atMost(TIMEOUT)
+          .until(cluster.network.idleTracker()::isIdle);
       assertThat(cluster.awaitLeader(1)).isEqualTo(leader);
       cluster.crash(leader.brokerId());
       cluster.submitUntilApplied(1, "after");
 
-      cluster.awaitEqual(1);
+      cluster.awaitConvergence(1);
       assertThat(cluster.state(cluster.awaitLeader(1).brokerId(), 1).payloads())
           .containsExactly("before", "after");
     }

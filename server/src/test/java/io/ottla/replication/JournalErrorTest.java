@@ -13,18 +13,18 @@ class JournalErrorTest {
   @TempDir Path directory;
 
   @Test
-  void anErrorOnAJournalsThreadFailsItsBrokerAndTheOthersGoOn() throws Exception {
+  void errorOnJournalThreadFailsOnlyItsBroker() throws Exception {
     AtomicBoolean armed = new AtomicBoolean();
     TestCluster cluster = new TestCluster(directory, 3, 1, ReplicationSettings.forTests());
     cluster.disk =
         HookedDisk.before(
             (_, path) -> {
-              boolean onJournalsThread =
+              boolean onJournalThread =
                   Thread.currentThread().getName().contains("SegmentedRaftLogWorker");
-              if (onJournalsThread
+              if (onJournalThread
                   && path.startsWith(cluster.brokerDirectory(1))
                   && armed.getAndSet(false)) {
-                throw new OutOfMemoryError("no memory for the names of a journal's files");
+                throw new OutOfMemoryError("injected error on the journal thread");
               }
             });
     try (cluster) {
@@ -39,7 +39,7 @@ class JournalErrorTest {
       assertThat(cluster.failures).hasSize(1).allMatch(failure -> failure.startsWith("1: "));
       cluster.brokers.remove(1).close();
       cluster.submitUntilApplied(1, "last");
-      cluster.awaitEqual(1);
+      cluster.awaitConvergence(1);
     }
   }
 }

@@ -35,78 +35,88 @@ import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.util.ProtoUtils;
 
 /**
- * Lets a simulated disk know what Ratis does with its files below a directory, and a witness what
- * its replicas have promised. Thread-safe.
+ * Mirrors the file operations of Ratis to a simulated disk, and reports to a listener which entries
+ * and votes the replicas treat as durable. Thread-safe.
  *
- * <p>Ratis goes through {@code FileUtils} for all its files but {@code in_use.lock}, which only
- * counts while a process runs. That class is woven, once in a JVM.
+ * <p>Ratis accesses its files through {@code FileUtils}, which is instrumented with Byte Buddy once
+ * per JVM. The only exception is {@code in_use.lock}, which is irrelevant after the process exits.
  */
 public final class JournalMirror {
-  private static final Map<Path, Mirrored> MIRRORED = new ConcurrentHashMap<>();
-  private static boolean woven;
+  private static final Map<Path, Mirror> MIRRORS = new ConcurrentHashMap<>();
+  private static boolean instrumented;
 
   private JournalMirror() {}
 
-  /** Is told what replicas promise, before anybody can count on it. */
-  public interface Witness {
+  /** Receives the durability guarantees of replicas before any other component can rely on them. */
+  public interface DurabilityListener {
     /**
-     * A replica counts its journal as forced up to here.
+     * Called when a replica considers its journal fsynced up to {@code index}, inclusive.
      *
-     * @param journal the directory of its files
+     * @param journal the journal directory
      */
-    void forced(Path journal, long index);
+    void onFsync(Path journal, long index);
 
-    /** A replica will cut its journal: what is above this index is not promised any more. */
-    void cut(Path journal, long index);
+    /**
+     * Called before a journal is truncated. Entries after {@code index} need no longer be durable.
+     */
+    void onTruncate(Path journal, long index);
 
-    /** A replica is taken out, to be replaced by another one's copy. */
-    void replaced(Path journal);
+    /** Called before a replica is removed, to be replaced by a copy of another replica. */
+    void onReplace(Path journal);
 
-    /** A vote was given in a term; the voter may be the candidate itself. */
-    void voted(String group, String voter, long term, String candidate);
+    /** Called when a vote has been granted, including the candidate's vote for itself. */
+    void onVote(String group, String voter, long term, String candidate);
   }
 
-  private record Mirrored(Disk model, Witness witness) {}
+  private record Mirror(Disk simulatedDisk, DurabilityListener listener) {}
 
-  /** From now on what happens below {@code root} happens on {@code model}, too. */
-  public static synchronized void mirror(Path root, SimulatedDisk model, Witness witness) {
-    if (!woven) {
-      weave(ByteBuddyAgent.install());
-      woven = true;
+  /** Starts mirroring the file operations under {@code root} to {@code simulatedDisk}. */
+  public static synchronized void register(
+      Path root, SimulatedDisk simulatedDisk, DurabilityListener listener) {
+    if (!instrumented) {
+      instrument(ByteBuddyAgent.install());
+      instrumented = true;
     }
-    MIRRORED.put(root, new Mirrored(model, witness));
+    MIRRORS.put(root, new Mirror(simulatedDisk, listener));
   }
 
-  /** The end of it. */
-  public static void forget(Path root) {
-    MIRRORED.remove(root);
+  /** Stops mirroring the file operations under {@code root}. */
+  public static void unregister(Path root) {
+    MIRRORS.remove(root);
   }
 
-  private static void weave(Instrumentation in) {
-    String files = "org.apache.ratis.util.FileUtils";
-    String worker = "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogWorker";
-    put(
-        in,
-        files,
+  private static void instrument(Instrumentation instrumentation) {
+    String fileUtilsClass = "org.apache.ratis.util.FileUtils";
+    String logWorkerClass = "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogWorker";
+    installAdvice(
+        instrumentation,
+        fileUtilsClass,
         Map.of(
-            Opened.class, named("newFileChannel").and(takesArgument(0, Path.class)),
-            Moved.class, named("move").and(takesArgument(0, Path.class)),
-            Deleted.class, named("delete").and(takesArguments(Path.class)),
-            DeletedIfThere.class, named("deleteIfExists").and(takesArguments(Path.class)),
-            Made.class, named("createDirectories").and(takesArguments(Path.class)),
-            Cut.class, named("truncateFile")));
-    put(
-        in,
-        worker,
+            OpenAdvice.class, named("newFileChannel").and(takesArgument(0, Path.class)),
+            MoveAdvice.class, named("move").and(takesArgument(0, Path.class)),
+            DeleteAdvice.class, named("delete").and(takesArguments(Path.class)),
+            DeleteIfExistsAdvice.class, named("deleteIfExists").and(takesArguments(Path.class)),
+            CreateDirectoriesAdvice.class,
+                named("createDirectories").and(takesArguments(Path.class)),
+            TruncateFileAdvice.class, named("truncateFile")));
+    installAdvice(
+        instrumentation,
+        logWorkerClass,
         Map.of(
-            Forced.class, named("postUpdateFlushedIndex"),
-            WillCut.class, named("truncate").and(takesArguments(2))));
-    put(in, LinkRpc.class.getName(), Map.of(Voted.class, named("requestVote")));
-    put(in, ReplicaServer.class.getName(), Map.of(Removed.class, named("remove")));
+            FsyncAdvice.class, named("postUpdateFlushedIndex"),
+            TruncateJournalAdvice.class, named("truncate").and(takesArguments(2))));
+    installAdvice(
+        instrumentation,
+        LinkRpc.class.getName(),
+        Map.of(RequestVoteAdvice.class, named("requestVote")));
+    installAdvice(
+        instrumentation,
+        ReplicaServer.class.getName(),
+        Map.of(RemoveReplicaAdvice.class, named("remove")));
   }
 
-  private static void put(
-      Instrumentation in,
+  private static void installAdvice(
+      Instrumentation instrumentation,
       String className,
       Map<Class<?>, ElementMatcher<? super MethodDescription>> advices) {
     ClassFileLocator locator =
@@ -123,63 +133,68 @@ public final class JournalMirror {
               }
               return builder;
             })
-        .installOn(in);
+        .installOn(instrumentation);
   }
 
-  private static Mirrored of(Path path) {
-    for (Map.Entry<Path, Mirrored> each : MIRRORED.entrySet()) {
-      if (path.startsWith(each.getKey())) {
-        return each.getValue();
+  private static Mirror findMirror(Path path) {
+    for (Map.Entry<Path, Mirror> entry : MIRRORS.entrySet()) {
+      if (path.startsWith(entry.getKey())) {
+        return entry.getValue();
       }
     }
     return null;
   }
 
-  /** Ratis has opened a file. */
-  public static FileChannel opened(Path path, OpenOption[] options, FileChannel channel)
+  /**
+   * Returns a channel that mirrors its writes, or {@code channel} itself if the file is opened
+   * read-only or is not under a registered directory.
+   */
+  public static FileChannel afterOpen(Path path, OpenOption[] options, FileChannel channel)
       throws IOException {
-    List<OpenOption> asked = List.of(options);
-    Mirrored mirrored = of(path);
-    if (mirrored == null || !asked.contains(StandardOpenOption.WRITE)) {
+    List<OpenOption> openOptions = List.of(options);
+    Mirror mirror = findMirror(path);
+    if (mirror == null || !openOptions.contains(StandardOpenOption.WRITE)) {
       return channel;
     }
-    boolean there = mirrored.model.exists(path);
-    DiskFile file = mirrored.model.open(path, there ? OpenMode.READ_WRITE : OpenMode.CREATE);
-    if (there && asked.contains(StandardOpenOption.TRUNCATE_EXISTING) && file.sizeBytes() > 0) {
+    boolean exists = mirror.simulatedDisk.exists(path);
+    DiskFile file = mirror.simulatedDisk.open(path, exists ? OpenMode.READ_WRITE : OpenMode.CREATE);
+    if (exists
+        && openOptions.contains(StandardOpenOption.TRUNCATE_EXISTING)
+        && file.sizeBytes() > 0) {
       file.truncate(0);
     }
     return new MirroredChannel(channel, file);
   }
 
-  /** Ratis has renamed a file. */
-  public static void moved(Path from, Path to) throws IOException {
-    Mirrored mirrored = of(from);
-    if (mirrored != null) {
-      mirrored.model.rename(from, to);
+  /** Mirrors the renaming of a file. */
+  public static void afterMove(Path from, Path to) throws IOException {
+    Mirror mirror = findMirror(from);
+    if (mirror != null) {
+      mirror.simulatedDisk.rename(from, to);
     }
   }
 
-  /** Ratis has deleted a file. */
-  public static void deleted(Path path) throws IOException {
-    Mirrored mirrored = of(path);
-    if (mirrored != null) {
-      mirrored.model.delete(path);
+  /** Mirrors the deletion of a file. */
+  public static void afterDelete(Path path) throws IOException {
+    Mirror mirror = findMirror(path);
+    if (mirror != null) {
+      mirror.simulatedDisk.delete(path);
     }
   }
 
-  /** Ratis has made a directory. */
-  public static void made(Path path) throws IOException {
-    Mirrored mirrored = of(path);
-    if (mirrored != null) {
-      mirrored.model.createDirectories(path);
+  /** Mirrors the creation of a directory. */
+  public static void afterCreateDirectories(Path path) throws IOException {
+    Mirror mirror = findMirror(path);
+    if (mirror != null) {
+      mirror.simulatedDisk.createDirectories(path);
     }
   }
 
-  /** Ratis has cut a file. */
-  public static void cut(Path path, long sizeBytes) throws IOException {
-    Mirrored mirrored = of(path);
-    if (mirrored != null) {
-      try (DiskFile file = mirrored.model.open(path, OpenMode.READ_WRITE)) {
+  /** Mirrors the truncation of a file. */
+  public static void afterTruncateFile(Path path, long sizeBytes) throws IOException {
+    Mirror mirror = findMirror(path);
+    if (mirror != null) {
+      try (DiskFile file = mirror.simulatedDisk.open(path, OpenMode.READ_WRITE)) {
         if (sizeBytes < file.sizeBytes()) {
           file.truncate(sizeBytes);
         }
@@ -187,36 +202,42 @@ public final class JournalMirror {
     }
   }
 
-  /** A journal counts as forced up to an index. */
-  public static void forced(RaftStorage storage, long index) {
+  /** Notifies the listener that the journal's flush index has advanced to {@code index}. */
+  public static void afterFsync(RaftStorage storage, long index) {
     Path journal = storage.getStorageDir().getCurrentDir().toPath();
-    Mirrored mirrored = of(journal);
-    if (mirrored != null) {
-      mirrored.witness.forced(journal, index);
+    Mirror mirror = findMirror(journal);
+    if (mirror != null) {
+      mirror.listener.onFsync(journal, index);
     }
   }
 
-  /** A journal is going to be cut from an index on. */
-  public static void willCut(RaftStorage storage, long from) {
+  /**
+   * Notifies the listener that the entries at and after {@code fromIndex} are about to be
+   * truncated.
+   */
+  public static void beforeTruncateJournal(RaftStorage storage, long fromIndex) {
     Path journal = storage.getStorageDir().getCurrentDir().toPath();
-    Mirrored mirrored = of(journal);
-    if (mirrored != null) {
-      mirrored.witness.cut(journal, from - 1);
+    Mirror mirror = findMirror(journal);
+    if (mirror != null) {
+      mirror.listener.onTruncate(journal, fromIndex - 1);
     }
   }
 
-  /** A replica is about to be taken out of its server. */
-  public static void removed(BaseStateMachine replica) {
+  /** Notifies the listener that a replica is about to be removed from its server. */
+  public static void beforeRemoveReplica(BaseStateMachine replica) {
     RaftServer.Division division = ((GroupReplica) replica).division();
     Path journal = division.getRaftStorage().getStorageDir().getCurrentDir().toPath();
-    Mirrored mirrored = of(journal);
-    if (mirrored != null) {
-      mirrored.witness.replaced(journal);
+    Mirror mirror = findMirror(journal);
+    if (mirror != null) {
+      mirror.listener.onReplace(journal);
     }
   }
 
-  /** A candidate has got an answer, and with it the vote of a member and its own. */
-  public static void voted(RequestVoteRequestProto request, RequestVoteReplyProto reply) {
+  /**
+   * Notifies all listeners of a granted vote and of the candidate's own vote. Ignores pre-votes.
+   */
+  public static void afterRequestVote(
+      RequestVoteRequestProto request, RequestVoteReplyProto reply) {
     if (request.getPreVote() || reply == null || !reply.getServerReply().getSuccess()) {
       return;
     }
@@ -224,100 +245,90 @@ public final class JournalMirror {
         ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId()).getUuid().toString();
     String candidate = request.getServerRequest().getRequestorId().toStringUtf8();
     String voter = request.getServerRequest().getReplyId().toStringUtf8();
-    for (Mirrored mirrored : MIRRORED.values()) {
-      mirrored.witness.voted(group, voter, request.getCandidateTerm(), candidate);
-      mirrored.witness.voted(group, candidate, request.getCandidateTerm(), candidate);
+    for (Mirror mirror : MIRRORS.values()) {
+      mirror.listener.onVote(group, voter, request.getCandidateTerm(), candidate);
+      mirror.listener.onVote(group, candidate, request.getCandidateTerm(), candidate);
     }
   }
 
-  /** Advice: see {@link #opened}. */
-  static final class Opened {
+  static final class OpenAdvice {
     @Advice.OnMethodExit
     static void exit(
         @Advice.Argument(0) Path path,
         @Advice.Argument(1) OpenOption[] options,
         @Advice.Return(readOnly = false) FileChannel channel)
         throws IOException {
-      channel = JournalMirror.opened(path, options, channel);
+      channel = JournalMirror.afterOpen(path, options, channel);
     }
   }
 
-  /** Advice: see {@link #moved}. */
-  static final class Moved {
+  static final class MoveAdvice {
     @Advice.OnMethodExit
     static void exit(@Advice.Argument(0) Path from, @Advice.Argument(1) Path to)
         throws IOException {
-      JournalMirror.moved(from, to);
+      JournalMirror.afterMove(from, to);
     }
   }
 
-  /** Advice: see {@link #deleted}. */
-  static final class Deleted {
+  static final class DeleteAdvice {
     @Advice.OnMethodExit
     static void exit(@Advice.Argument(0) Path path) throws IOException {
-      JournalMirror.deleted(path);
+      JournalMirror.afterDelete(path);
     }
   }
 
-  /** Advice: see {@link #deleted}. */
-  static final class DeletedIfThere {
+  static final class DeleteIfExistsAdvice {
     @Advice.OnMethodExit
     static void exit(@Advice.Argument(0) Path path) throws IOException {
-      JournalMirror.deleted(path);
+      JournalMirror.afterDelete(path);
     }
   }
 
-  /** Advice: see {@link #made}. */
-  static final class Made {
+  static final class CreateDirectoriesAdvice {
     @Advice.OnMethodExit
     static void exit(@Advice.Argument(0) Path path) throws IOException {
-      JournalMirror.made(path);
+      JournalMirror.afterCreateDirectories(path);
     }
   }
 
-  /** Advice: see {@link #cut}. */
-  static final class Cut {
+  static final class TruncateFileAdvice {
     @Advice.OnMethodExit
     static void exit(@Advice.Argument(0) File file, @Advice.Argument(1) long sizeBytes)
         throws IOException {
-      JournalMirror.cut(file.toPath(), sizeBytes);
+      JournalMirror.afterTruncateFile(file.toPath(), sizeBytes);
     }
   }
 
-  /** Advice: see {@link #forced}. */
-  static final class Forced {
+  static final class FsyncAdvice {
     @Advice.OnMethodEnter
     static void enter(
         @Advice.FieldValue("storage") RaftStorage storage,
         @Advice.FieldValue("flushIndex") RaftLogIndex flushIndex) {
-      JournalMirror.forced(storage, flushIndex.get());
+      JournalMirror.afterFsync(storage, flushIndex.get());
     }
   }
 
-  /** Advice: see {@link #willCut}. */
-  static final class WillCut {
+  static final class TruncateJournalAdvice {
     @Advice.OnMethodEnter
     static void enter(
-        @Advice.FieldValue("storage") RaftStorage storage, @Advice.Argument(1) long from) {
-      JournalMirror.willCut(storage, from);
+        @Advice.FieldValue("storage") RaftStorage storage, @Advice.Argument(1) long fromIndex) {
+      JournalMirror.beforeTruncateJournal(storage, fromIndex);
     }
   }
 
-  /** Advice: see {@link #removed}. */
-  static final class Removed {
+  static final class RemoveReplicaAdvice {
     @Advice.OnMethodEnter
     static void enter(@Advice.Argument(0) BaseStateMachine replica) {
-      JournalMirror.removed(replica);
+      JournalMirror.beforeRemoveReplica(replica);
     }
   }
 
-  /** Advice: see {@link #voted}. */
-  static final class Voted {
+  static final class RequestVoteAdvice {
     @Advice.OnMethodExit
     static void exit(
         @Advice.Argument(0) RequestVoteRequestProto request,
         @Advice.Return RequestVoteReplyProto reply) {
-      JournalMirror.voted(request, reply);
+      JournalMirror.afterRequestVote(request, reply);
     }
   }
 }

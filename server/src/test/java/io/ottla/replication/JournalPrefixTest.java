@@ -19,7 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A recovery by hand and a start of the server read the same journal, each with code of its own.
+ * Checks that manual recovery and server startup, which have separate journal readers, get the same
+ * result for the same journal.
  */
 class JournalPrefixTest {
   private static final SystemDisk DISK = new SystemDisk();
@@ -29,66 +30,72 @@ class JournalPrefixTest {
   /** The term of each entry that was written, by index. */
   private final List<Long> terms = new ArrayList<>();
 
-  /** Writes files as Ratis does: a new one for each term, and the last one is open. */
-  private void write(Path journal, Random random) throws IOException {
+  /**
+   * Writes segment files as Ratis does: each term starts a new segment, and the last segment is
+   * open.
+   */
+  private void writeRandomJournal(Path journal, Random random) throws IOException {
     terms.clear();
     Files.createDirectories(journal);
-    int files = 1 + random.nextInt(4);
+    int segmentCount = 1 + random.nextInt(4);
     long term = 1;
-    for (int file = 0; file < files; file++) {
-      int first = terms.size();
+    for (int segment = 0; segment < segmentCount; segment++) {
+      int firstIndex = terms.size();
       ByteArrayOutputStream out = new ByteArrayOutputStream();
       out.writeBytes("RaftLog1".getBytes(StandardCharsets.US_ASCII));
-      boolean open = file == files - 1;
-      for (int left = random.nextInt(open ? 0 : 1, 5); left > 0; left--) {
+      boolean isOpen = segment == segmentCount - 1;
+      for (int remaining = random.nextInt(isOpen ? 0 : 1, 5); remaining > 0; remaining--) {
         int index = terms.size();
         byte[] payload = new byte[random.nextInt(40)];
-        out.writeBytes(JournalScanTest.entry(term, index, index - 1L, term * 1_000_003, payload));
+        out.writeBytes(
+            JournalScanTest.entryBytes(term, index, index - 1L, term * 1_000_003, payload));
         terms.add(term);
       }
-      out.writeBytes(new byte[open ? random.nextInt(3) * 50 : 0]);
-      String name = open ? "log_inprogress_" + first : "log_" + first + "-" + (terms.size() - 1);
+      out.writeBytes(new byte[isOpen ? random.nextInt(3) * 50 : 0]);
+      String name =
+          isOpen ? "log_inprogress_" + firstIndex : "log_" + firstIndex + "-" + (terms.size() - 1);
       Files.write(journal.resolve(name), out.toByteArray());
       term += random.nextInt(2);
     }
   }
 
-  private TermIndex checkpoint(Random random) {
+  private TermIndex randomCheckpoint(Random random) {
     int index = random.nextInt(-1, terms.size());
     return index < 0 ? TermIndex.INITIAL_VALUE : TermIndex.valueOf(terms.get(index), index);
   }
 
   @Test
-  void aRecoveryFindsWhatAStartWouldFindHoweverTheJournalIsDamaged() throws Exception {
+  void recoveryAndStartupScanAgreeOnRandomlyDamagedJournals() throws Exception {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     Random random = new Random(seed);
     for (int round = 0; round < 100; round++) {
       Path journal = directory.resolve(round + "/current");
-      write(journal, random);
-      TermIndex checkpoint = checkpoint(random);
-      List<String> damage = new ArrayList<>();
-      for (int left = random.nextInt(3); left > 0; left--) {
+      writeRandomJournal(journal, random);
+      TermIndex checkpoint = randomCheckpoint(random);
+      List<String> faults = new ArrayList<>();
+      for (int remaining = random.nextInt(3); remaining > 0; remaining--) {
         List<Path> files = DISK.list(journal);
         if (!files.isEmpty()) {
-          damage.add(Damage.atRandom(files.get(random.nextInt(files.size())), random));
+          faults.add(ReplicaDamage.damageRandomly(files.get(random.nextInt(files.size())), random));
         }
       }
-      String what = "seed=%d round=%d checkpoint=%s %s".formatted(seed, round, checkpoint, damage);
+      String context =
+          "seed=%d round=%d checkpoint=%s %s".formatted(seed, round, checkpoint, faults);
 
-      JournalPrefix found = JournalPrefix.find(DISK, journal, checkpoint);
+      JournalPrefix prefix = JournalPrefix.find(DISK, journal, checkpoint);
       Path copy = Files.createDirectories(directory.resolve(round + "/copy/current"));
-      found.write(copy);
-      JournalStatus judged = JournalScan.judge(DISK, journal, checkpoint);
+      prefix.write(copy);
+      JournalStatus status = JournalScan.validate(DISK, journal, checkpoint);
 
-      assertThat(found.damage().isPresent())
-          .as("%s found=%s judged=%s", what, found.damage(), judged)
-          .isEqualTo(judged.loss().isPresent());
-      if (judged.loss().isEmpty()) {
-        assertThat(found.end()).as(what).isEqualTo(judged.end());
+      assertThat(prefix.damage().isPresent())
+          .as("%s recovery=%s startup=%s", context, prefix.damage(), status)
+          .isEqualTo(status.dataLoss().isPresent());
+      if (status.dataLoss().isEmpty()) {
+        assertThat(prefix.lastEntry()).as(context).isEqualTo(status.lastEntry());
       }
-      JournalStatus copied = JournalScan.judge(DISK, copy, checkpoint);
-      assertThat(copied.loss()).as("copy: %s", what).isEmpty();
-      assertThat(copied.end()).as("copy: %s", what).isEqualTo(found.end());
+      JournalStatus copyStatus = JournalScan.validate(DISK, copy, checkpoint);
+      assertThat(copyStatus.dataLoss()).as("copy: %s", context).isEmpty();
+      assertThat(copyStatus.lastEntry()).as("copy: %s", context).isEqualTo(prefix.lastEntry());
       DISK.deleteTree(journal.getParent());
     }
   }

@@ -33,8 +33,11 @@ class JournalScanTest {
 
   @TempDir Path directory;
 
-  /** One broker's journal: every entry but the last is proven committed by the one behind it. */
-  private Path journal() throws Exception {
+  /**
+   * Writes the journal of a single broker and returns its directory. Each entry carries a commit
+   * index that shows that the previous entry was committed.
+   */
+  private Path writeJournal() throws Exception {
     try (TestCluster cluster =
         new TestCluster(directory, 1, 1, ReplicationSettings.production()).startAll()) {
       for (int i = 0; i < 40; i++) {
@@ -44,8 +47,8 @@ class JournalScanTest {
     }
   }
 
-  private static JournalStatus judge(Path journal, long checkpointIndex) throws IOException {
-    return JournalScan.judge(
+  private static JournalStatus validate(Path journal, long checkpointIndex) throws IOException {
+    return JournalScan.validate(
         DISK,
         journal,
         checkpointIndex < 0 ? TermIndex.INITIAL_VALUE : TermIndex.valueOf(1, checkpointIndex));
@@ -60,27 +63,28 @@ class JournalScanTest {
   }
 
   @Test
-  void everyFlippedBitInCommittedEntriesIsALossAndATornTailIsNot() throws Exception {
+  void bitFlipIsDataLossInCommittedEntryButNotInLastEntry() throws Exception {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     Random random = new Random(seed);
-    Path journal = journal();
+    Path journal = writeJournal();
     Path file = journal.resolve("log_inprogress_0");
     byte[] intact = Files.readAllBytes(file);
     int end = endOfEntries(intact);
-    assertThat(judge(journal, -1).loss()).isEmpty();
-    // Before the first entry with a stamp, a damaged length may hide the proof.
-    int stamped = 1_000;
+    assertThat(validate(journal, -1).dataLoss()).isEmpty();
+    // Skip the start of the file: before the first stamped entry, a corrupt length field can hide
+    // the later entries that show what was committed.
+    int minPosition = 1_000;
 
     for (int i = 0; i < 300; i++) {
-      int position = stamped + random.nextInt(end - stamped);
+      int position = minPosition + random.nextInt(end - minPosition);
       byte[] bytes = intact.clone();
       bytes[position] ^= (byte) (1 << random.nextInt(8));
       Files.write(file, bytes);
 
       boolean inLastEntry = position >= end - PAYLOAD_BYTES;
-      boolean inBetween = !inLastEntry && position >= end - PAYLOAD_BYTES - 200;
-      if (!inBetween) {
-        assertThat(judge(journal, -1).loss().isPresent())
+      boolean nearEntryBoundary = !inLastEntry && position >= end - PAYLOAD_BYTES - 200;
+      if (!nearEntryBoundary) {
+        assertThat(validate(journal, -1).dataLoss().isPresent())
             .as("seed %d: position %d of %d", seed, position, end)
             .isNotEqualTo(inLastEntry);
       }
@@ -88,169 +92,169 @@ class JournalScanTest {
   }
 
   @Test
-  void aJournalThatDoesNotReachItsCheckpointHoldsNothing() throws Exception {
-    Path journal = journal();
+  void journalThatEndsBeforeCheckpointIsTreatedAsEmpty() throws Exception {
+    Path journal = writeJournal();
     Path file = journal.resolve("log_inprogress_0");
     byte[] intact = Files.readAllBytes(file);
 
     Files.write(file, Arrays.copyOf(intact, endOfEntries(intact) / 2));
 
-    assertThat(judge(journal, -1).loss()).isEmpty();
-    assertThat(judge(journal, 5).end().getIndex()).isBetween(15L, 25L);
-    JournalStatus short38 = judge(journal, 38);
-    assertThat(short38.loss()).isEmpty();
-    assertThat(short38.empty()).isTrue();
-    assertThat(short38.end().getIndex()).isEqualTo(38);
+    assertThat(validate(journal, -1).dataLoss()).isEmpty();
+    assertThat(validate(journal, 5).lastEntry().getIndex()).isBetween(15L, 25L);
+    JournalStatus status = validate(journal, 38);
+    assertThat(status.dataLoss()).isEmpty();
+    assertThat(status.empty()).isTrue();
+    assertThat(status.lastEntry().getIndex()).isEqualTo(38);
     assertThat(journal.resolveSibling("aside").resolve("log_inprogress_0")).exists();
   }
 
   @Test
-  void damageBelowTheCheckpointIsTakenOut() throws Exception {
-    Path journal = journal();
+  void repairRemovesCorruptionBeforeCheckpoint() throws Exception {
+    Path journal = writeJournal();
     Path file = journal.resolve("log_inprogress_0");
     byte[] bytes = Files.readAllBytes(file);
-    long last = judge(journal, -1).end().getIndex();
+    long lastIndex = validate(journal, -1).lastEntry().getIndex();
     bytes[3_000] ^= 1;
     Files.write(file, bytes);
 
-    assertThat(judge(journal, 2).loss()).isPresent();
-    JournalStatus mended = judge(journal, 20);
+    assertThat(validate(journal, 2).dataLoss()).isPresent();
+    JournalStatus repairedStatus = validate(journal, 20);
 
-    assertThat(mended.loss()).isEmpty();
-    assertThat(mended.end().getIndex()).isEqualTo(last);
+    assertThat(repairedStatus.dataLoss()).isEmpty();
+    assertThat(repairedStatus.lastEntry().getIndex()).isEqualTo(lastIndex);
     assertThat(journal.resolve("log_inprogress_21")).exists();
     assertThat(file).doesNotExist();
-    assertThat(judge(journal, 20)).isEqualTo(mended);
+    assertThat(validate(journal, 20)).isEqualTo(repairedStatus);
   }
 
-  /** A new term begins a new file: power may go before its first entry is there. */
+  /** A new term starts a new segment, and power can fail before its first entry is written. */
   @Test
-  void aFileThatIsStillEmptyDoesNotHideThoseBeforeIt() throws IOException {
+  void emptyLastSegmentDoesNotHideEarlierSegments() throws IOException {
     Path journal = directory.resolve("begun").resolve("current");
     Files.createDirectories(journal);
-    Files.write(journal.resolve("log_0-1"), file(0, 2));
+    Files.write(journal.resolve("log_0-1"), segmentBytes(0, 2));
 
     for (int bytes : new int[] {0, 8, 4_096}) {
-      byte[] begun = Arrays.copyOf("RaftLog1".getBytes(StandardCharsets.US_ASCII), bytes);
-      Files.write(journal.resolve("log_inprogress_2"), begun);
+      byte[] emptySegment = Arrays.copyOf("RaftLog1".getBytes(StandardCharsets.US_ASCII), bytes);
+      Files.write(journal.resolve("log_inprogress_2"), emptySegment);
 
-      JournalStatus judged = judge(journal, 1);
+      JournalStatus status = validate(journal, 1);
 
-      assertThat(judged.loss()).as("%d bytes", bytes).isEmpty();
-      assertThat(judged.empty()).as("%d bytes", bytes).isFalse();
-      assertThat(judged.end()).as("%d bytes", bytes).isEqualTo(TermIndex.valueOf(1, 1));
+      assertThat(status.dataLoss()).as("%d bytes", bytes).isEmpty();
+      assertThat(status.empty()).as("%d bytes", bytes).isFalse();
+      assertThat(status.lastEntry()).as("%d bytes", bytes).isEqualTo(TermIndex.valueOf(1, 1));
     }
   }
 
   /**
-   * A later leader has an entry cut off, and the power goes: the file has its new name, and still
-   * the entry.
+   * Simulates a power failure while an entry is being truncated for a new leader: the segment has
+   * been renamed, but still contains the entry.
    *
-   * @param behind how many entries the next file has
+   * @param nextSegmentEntries the number of entries in the next segment
    */
-  private Path halfCut(int behind) throws IOException {
-    Path journal = directory.resolve("cut-" + behind).resolve("current");
+  private Path writePartiallyTruncatedJournal(int nextSegmentEntries) throws IOException {
+    Path journal = directory.resolve("cut-" + nextSegmentEntries).resolve("current");
     Files.createDirectories(journal);
-    Files.write(journal.resolve("log_0-1"), file(0, 3));
-    Files.write(journal.resolve("log_inprogress_2"), file(2, behind));
+    Files.write(journal.resolve("log_0-1"), segmentBytes(0, 3));
+    Files.write(journal.resolve("log_inprogress_2"), segmentBytes(2, nextSegmentEntries));
     return journal;
   }
 
-  static byte[] file(int first, int entries) {
+  static byte[] segmentBytes(int firstIndex, int entryCount) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     out.writeBytes("RaftLog1".getBytes(StandardCharsets.US_ASCII));
-    for (int index = first; index < first + entries; index++) {
-      out.writeBytes(entry(index, index - 1, 7, new byte[300]));
+    for (int index = firstIndex; index < firstIndex + entryCount; index++) {
+      out.writeBytes(entryBytes(index, index - 1, 7, new byte[300]));
     }
     return out.toByteArray();
   }
 
   @Test
-  void aCutThatNothingFollowsIsUndone() throws IOException {
+  void interruptedTruncationIsRolledBackIfNoEntriesFollow() throws IOException {
     for (int checkpoint = -1; checkpoint <= 1; checkpoint++) {
-      Path journal = halfCut(0);
+      Path journal = writePartiallyTruncatedJournal(0);
 
-      JournalStatus judged = judge(journal, checkpoint);
+      JournalStatus status = validate(journal, checkpoint);
 
-      assertThat(judged.loss()).as("checkpoint %d", checkpoint).isEmpty();
-      assertThat(judged.end()).isEqualTo(TermIndex.valueOf(1, 2));
-      assertThat(journal.resolve("log_0-2")).hasBinaryContent(file(0, 3));
+      assertThat(status.dataLoss()).as("checkpoint %d", checkpoint).isEmpty();
+      assertThat(status.lastEntry()).isEqualTo(TermIndex.valueOf(1, 2));
+      assertThat(journal.resolve("log_0-2")).hasBinaryContent(segmentBytes(0, 3));
       assertThat(journal.resolve("log_inprogress_2")).doesNotExist();
       DISK.deleteTree(directory.resolve("cut-0"));
     }
   }
 
   @Test
-  void aCutThatIsFollowedByEntriesIsFinished() throws IOException {
+  void interruptedTruncationIsCompletedIfEntriesFollow() throws IOException {
     for (int checkpoint = -1; checkpoint <= 2; checkpoint++) {
-      Path journal = halfCut(2);
+      Path journal = writePartiallyTruncatedJournal(2);
 
-      JournalStatus judged = judge(journal, checkpoint);
+      JournalStatus status = validate(journal, checkpoint);
 
-      assertThat(judged.loss()).as("checkpoint %d", checkpoint).isEmpty();
-      assertThat(judged.end()).isEqualTo(TermIndex.valueOf(1, 3));
-      assertThat(journal.resolve("log_0-1")).hasBinaryContent(file(0, 2));
-      assertThat(journal.resolve("log_inprogress_2")).hasBinaryContent(file(2, 2));
+      assertThat(status.dataLoss()).as("checkpoint %d", checkpoint).isEmpty();
+      assertThat(status.lastEntry()).isEqualTo(TermIndex.valueOf(1, 3));
+      assertThat(journal.resolve("log_0-1")).hasBinaryContent(segmentBytes(0, 2));
+      assertThat(journal.resolve("log_inprogress_2")).hasBinaryContent(segmentBytes(2, 2));
       DISK.deleteTree(directory.resolve("cut-2"));
     }
   }
 
   @Test
-  void theEntriesBehindACutAreForcedBeforeTheCut() throws IOException {
-    Path journal = halfCut(2);
-    List<String> forced = new ArrayList<>();
+  void laterSegmentIsFsyncedBeforeTruncatedSegment() throws IOException {
+    Path journal = writePartiallyTruncatedJournal(2);
+    List<String> fsyncedFiles = new ArrayList<>();
     Disk disk =
         HookedDisk.before(
             (operation, path) -> {
               if (operation.equals("open")) {
-                forced.add(path.getFileName().toString());
+                fsyncedFiles.add(path.getFileName().toString());
               }
             });
 
     JournalScan.force(disk, journal);
 
-    assertThat(forced).containsExactly("log_inprogress_2", "log_0-1");
+    assertThat(fsyncedFiles).containsExactly("log_inprogress_2", "log_0-1");
   }
 
   @Test
-  void twoDamagedFilesBelowTheCheckpointAreSetAsideTogether() throws IOException {
+  void quarantinesAllCorruptSegmentsBeforeCheckpoint() throws IOException {
     Path journal = directory.resolve("two").resolve("current");
     Files.createDirectories(journal);
-    for (int first = 0; first < 4; first += 2) {
-      byte[] bytes = file(first, 2);
+    for (int firstIndex = 0; firstIndex < 4; firstIndex += 2) {
+      byte[] bytes = segmentBytes(firstIndex, 2);
       bytes[100] ^= 1;
-      Files.write(journal.resolve("log_" + first + "-" + (first + 1)), bytes);
+      Files.write(journal.resolve("log_" + firstIndex + "-" + (firstIndex + 1)), bytes);
     }
 
-    JournalStatus judged = judge(journal, 3);
+    JournalStatus status = validate(journal, 3);
 
-    assertThat(judged.loss()).isEmpty();
-    assertThat(judged.empty()).isTrue();
+    assertThat(status.dataLoss()).isEmpty();
+    assertThat(status.empty()).isTrue();
     assertThat(journal.resolveSibling("aside").resolve("log_0-1")).exists();
     assertThat(journal.resolveSibling("aside").resolve("log_2-3")).exists();
   }
 
   @Test
-  void aMendingThatWasCutShortIsFinished() throws Exception {
-    Path journal = journal();
+  void interruptedRepairIsCompleted() throws Exception {
+    Path journal = writeJournal();
     Path file = journal.resolve("log_inprogress_0");
     byte[] intact = Files.readAllBytes(file);
     byte[] bytes = intact.clone();
     bytes[3_000] ^= 1;
     Files.write(file, bytes);
-    JournalStatus mended = judge(journal, 20);
+    JournalStatus repairedStatus = validate(journal, 20);
     Files.move(journal.resolve("log_inprogress_21"), journal.resolve("mended-log_inprogress_21"));
     Files.write(file, bytes);
 
-    assertThat(judge(journal, 20)).isEqualTo(mended);
+    assertThat(validate(journal, 20)).isEqualTo(repairedStatus);
   }
 
-  private static byte[] entry(long index, long commitIndex, long stamp, byte[] payload) {
-    return entry(1, index, commitIndex, stamp, payload);
+  private static byte[] entryBytes(long index, long commitIndex, long stamp, byte[] payload) {
+    return entryBytes(1, index, commitIndex, stamp, payload);
   }
 
-  /** Returns the bytes of an entry as Ratis writes them. */
-  static byte[] entry(long term, long index, long commitIndex, long stamp, byte[] payload) {
+  /** Serializes an entry in the Ratis segment format: varint length, protobuf message, CRC32C. */
+  static byte[] entryBytes(long term, long index, long commitIndex, long stamp, byte[] payload) {
     Envelope envelope = new Envelope(term, commitIndex, 0, stamp, ByteString.copyFrom(payload));
     byte[] entry =
         LogEntryProto.newBuilder()
@@ -261,12 +265,12 @@ class JournalScanTest {
             .build()
             .toByteArray();
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    for (int left = entry.length; ; left >>>= 7) {
-      if (left < 0x80) {
-        out.write(left);
+    for (int remaining = entry.length; ; remaining >>>= 7) {
+      if (remaining < 0x80) {
+        out.write(remaining);
         break;
       }
-      out.write((left & 0x7f) | 0x80);
+      out.write((remaining & 0x7f) | 0x80);
     }
     out.writeBytes(entry);
     CRC32C checksum = new CRC32C();
@@ -275,54 +279,54 @@ class JournalScanTest {
     return out.toByteArray();
   }
 
-  /** A file of entries that were torn within the last one. */
-  private Path torn(int entries, long stamp, byte[] lastPayload) throws IOException {
+  /** Writes a journal with {@code entryCount} intact entries followed by a torn one. */
+  private Path writeTornJournal(int entryCount, long stamp, byte[] lastPayload) throws IOException {
     Path journal = directory.resolve("torn");
     DISK.deleteTree(journal);
     Files.createDirectories(journal);
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     out.writeBytes("RaftLog1".getBytes(StandardCharsets.US_ASCII));
-    for (int i = 0; i < entries; i++) {
-      out.writeBytes(entry(i, i - 1, stamp, new byte[300]));
+    for (int i = 0; i < entryCount; i++) {
+      out.writeBytes(entryBytes(i, i - 1, stamp, new byte[300]));
     }
-    byte[] last = entry(entries, entries - 1, stamp, lastPayload);
-    out.write(last, 0, last.length - 10);
+    byte[] lastEntry = entryBytes(entryCount, entryCount - 1, stamp, lastPayload);
+    out.write(lastEntry, 0, lastEntry.length - 10);
     out.writeBytes(new byte[2_000]);
     Files.write(journal.resolve("log_inprogress_0"), out.toByteArray());
     return journal;
   }
 
   @Test
-  void aClientsBytesThatLookLikeAnEntryProveNothing() throws Exception {
-    for (int entries = 0; entries < 4; entries++) {
+  void entryForgedInClientPayloadIsIgnored() throws Exception {
+    for (int entryCount = 0; entryCount < 4; entryCount++) {
       ByteArrayOutputStream payload = new ByteArrayOutputStream();
       payload.writeBytes(new byte[100]);
-      payload.writeBytes(entry(5_000, 4_999, 77, new byte[10]));
-      payload.writeBytes(entry(entries + 1, entries, 77, new byte[10]));
+      payload.writeBytes(entryBytes(5_000, 4_999, 77, new byte[10]));
+      payload.writeBytes(entryBytes(entryCount + 1, entryCount, 77, new byte[10]));
       payload.writeBytes(new byte[20]);
 
-      Path journal = torn(entries, 4711, payload.toByteArray());
+      Path journal = writeTornJournal(entryCount, 4711, payload.toByteArray());
 
-      assertThat(judge(journal, -1).loss()).as("entries %d", entries).isEmpty();
+      assertThat(validate(journal, -1).dataLoss()).as("entries %d", entryCount).isEmpty();
     }
   }
 
   @Test
-  void bytesMadeToLookLikeEntriesEverywhereAreScannedInTime() throws Exception {
-    // Each of these begins an entry of 2 MiB with a likely index, and each sum is wrong.
-    byte[] begin = Arrays.copyOf(entry(1, 0, 77, new byte[2_000_000]), 16);
+  void scanTimeIsBoundedForPayloadFullOfForgedHeaders() throws Exception {
+    // Each header starts a 2 MB entry with a plausible index and an invalid checksum.
+    byte[] entryHeader = Arrays.copyOf(entryBytes(1, 0, 77, new byte[2_000_000]), 16);
     byte[] payload = new byte[3_000_000];
-    for (int i = 0; i + begin.length < payload.length; i += begin.length) {
-      System.arraycopy(begin, 0, payload, i, begin.length);
+    for (int i = 0; i + entryHeader.length < payload.length; i += entryHeader.length) {
+      System.arraycopy(entryHeader, 0, payload, i, entryHeader.length);
     }
-    Path journal = torn(0, 77, payload);
+    Path journal = writeTornJournal(0, 77, payload);
     Path file = journal.resolve("log_inprogress_0");
     byte[] bytes = Files.readAllBytes(file);
     bytes[8] = 0x7f;
     Files.write(file, bytes);
 
     long startedNanos = System.nanoTime();
-    assertThat(judge(journal, -1).loss()).isEmpty();
+    assertThat(validate(journal, -1).dataLoss()).isEmpty();
 
     assertThat(System.nanoTime() - startedNanos).isLessThan(20_000_000_000L);
   }

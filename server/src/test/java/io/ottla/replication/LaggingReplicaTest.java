@@ -10,38 +10,40 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What becomes of a group when a member is behind its leader's purge. */
+/** Tests groups in which a replica needs entries that the leader has already purged. */
 class LaggingReplicaTest {
   @TempDir Path directory;
 
-  private TestCluster cluster() throws Exception {
+  private TestCluster startCluster() throws Exception {
     return new TestCluster(directory, 3, 1, ReplicationSettings.forTests()).startAll();
   }
 
-  private static void write(TestCluster cluster, String name, int count) throws Exception {
+  private static void write(TestCluster cluster, String prefix, int count) throws Exception {
     for (int i = 0; i < count; i++) {
-      cluster.submitUntilApplied(1, name + "-" + i + "-" + "x".repeat(1_000));
+      cluster.submitUntilApplied(1, prefix + "-" + i + "-" + "x".repeat(1_000));
     }
   }
 
-  /** Broker 2 ends behind what 1 and 3 keep. */
-  private static void leaveBehind(TestCluster cluster) throws Exception {
+  /** Crashes broker 2, then writes until brokers 1 and 3 have purged entries that it lacks. */
+  private static void purgeWhileBrokerTwoIsDown(TestCluster cluster) throws Exception {
     write(cluster, "first", 20);
-    cluster.awaitEqual(1);
+    cluster.awaitConvergence(1);
     cluster.crash(2);
     write(cluster, "away", 300);
     Awaitility.await()
         .atMost(Duration.ofSeconds(5))
         .until(
             () ->
-                Math.min(RebuildTest.journalStart(cluster, 1), RebuildTest.journalStart(cluster, 3))
+                Math.min(
+                        RebuildTest.journalStartIndex(cluster, 1),
+                        RebuildTest.journalStartIndex(cluster, 3))
                     > 30);
   }
 
   @Test
-  void oneLostDiskAndOneThatOnlyLagsDoNotEndTheGroup() throws Exception {
-    try (TestCluster cluster = cluster()) {
-      leaveBehind(cluster);
+  void groupSurvivesOneLostDiskAndOneLaggingReplica() throws Exception {
+    try (TestCluster cluster = startCluster()) {
+      purgeWhileBrokerTwoIsDown(cluster);
       cluster.crashAll();
       new SystemDisk().deleteTree(cluster.brokerDirectory(1));
 
@@ -50,7 +52,7 @@ class LaggingReplicaTest {
       cluster.start(1, true);
 
       write(cluster, "again", 5);
-      cluster.awaitEqual(1);
+      cluster.awaitConvergence(1);
       for (int id = 1; id <= 3; id++) {
         assertThat(cluster.state(id, 1).payloads()).hasSize(325).doesNotHaveDuplicates();
       }
@@ -59,43 +61,43 @@ class LaggingReplicaTest {
   }
 
   @Test
-  void aMemberBehindThePurgeIsRebuiltThoughItsLeaderHasNoMajorityWithoutIt() throws Exception {
-    try (TestCluster cluster = cluster()) {
-      leaveBehind(cluster);
+  void laggingReplicaIsRebuiltEvenIfNeededForMajority() throws Exception {
+    try (TestCluster cluster = startCluster()) {
+      purgeWhileBrokerTwoIsDown(cluster);
       cluster.crashAll();
 
       cluster.start(3, true);
       cluster.start(2, true);
 
       write(cluster, "again", 5);
-      cluster.awaitEqual(1);
+      cluster.awaitConvergence(1);
       assertThat(cluster.state(2, 1).payloads()).hasSize(325);
     }
   }
 
   @Test
-  void aMemberThatWasAwayIsRebuiltOnceAndThenFollowsFromTheJournal() throws Exception {
-    try (TestCluster cluster = cluster()) {
-      leaveBehind(cluster);
+  void laggingReplicaIsRebuiltOnceAndThenReplicatesFromJournal() throws Exception {
+    try (TestCluster cluster = startCluster()) {
+      purgeWhileBrokerTwoIsDown(cluster);
       cluster.start(2, true);
-      RegisterState restarted = cluster.state(2, 1);
-      Awaitility.await().until(() -> cluster.state(2, 1) != restarted);
-      RegisterState rebuilt = cluster.state(2, 1);
+      RegisterState restartedState = cluster.state(2, 1);
+      Awaitility.await().until(() -> cluster.state(2, 1) != restartedState);
+      RegisterState rebuiltState = cluster.state(2, 1);
 
-      cluster.awaitEqual(1);
+      cluster.awaitConvergence(1);
       write(cluster, "again", 50);
-      cluster.awaitEqual(1);
+      cluster.awaitConvergence(1);
 
-      assertThat(cluster.state(2, 1)).isSameAs(rebuilt);
-      assertThat(rebuilt.payloads()).hasSize(370);
+      assertThat(cluster.state(2, 1)).isSameAs(rebuiltState);
+      assertThat(rebuiltState.payloads()).hasSize(370);
     }
   }
 
   @Test
-  void leadershipOfAnIdleGroupComesHomeAfterARebuild() throws Exception {
-    try (TestCluster cluster = cluster()) {
+  void leadershipOfIdleGroupReturnsToPreferredBrokerAfterRebuild() throws Exception {
+    try (TestCluster cluster = startCluster()) {
       write(cluster, "first", 20);
-      cluster.awaitEqual(1);
+      cluster.awaitConvergence(1);
       Awaitility.await().until(() -> cluster.awaitLeader(1).brokerId() == 1);
       cluster.crash(1);
       Awaitility.await().until(() -> cluster.awaitLeader(1).brokerId() != 1);
@@ -106,7 +108,7 @@ class LaggingReplicaTest {
       Awaitility.await()
           .atMost(Duration.ofSeconds(8))
           .until(() -> cluster.awaitLeader(1).brokerId() == 1);
-      cluster.awaitEqual(1);
+      cluster.awaitConvergence(1);
       assertThat(cluster.state(1, 1).payloads()).hasSize(20);
     }
   }

@@ -9,116 +9,119 @@ import java.nio.channels.FileLock;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.channels.WritableByteChannel;
 
-/** A file of the machine's, and the same file of a simulated disk. For one writer. */
+/**
+ * A file channel that mirrors writes and truncations to a file on a simulated disk. Only the
+ * simulated file is fsynced. Supports a single writer.
+ */
 final class MirroredChannel extends FileChannel {
-  private final FileChannel real;
-  private final DiskFile model;
+  private final FileChannel delegate;
+  private final DiskFile simulatedFile;
 
-  MirroredChannel(FileChannel real, DiskFile model) {
-    this.real = real;
-    this.model = model;
+  MirroredChannel(FileChannel delegate, DiskFile simulatedFile) {
+    this.delegate = delegate;
+    this.simulatedFile = simulatedFile;
   }
 
   @Override
   public int read(ByteBuffer target) throws IOException {
-    return real.read(target);
+    return delegate.read(target);
   }
 
   @Override
   public long read(ByteBuffer[] targets, int offset, int length) throws IOException {
-    return real.read(targets, offset, length);
+    return delegate.read(targets, offset, length);
   }
 
   @Override
   public int write(ByteBuffer source) throws IOException {
-    long position = real.position();
-    ByteBuffer again = source.duplicate();
-    int written = real.write(source);
-    model.write(again.limit(again.position() + written), position);
-    return written;
+    long position = delegate.position();
+    ByteBuffer duplicate = source.duplicate();
+    int bytesWritten = delegate.write(source);
+    simulatedFile.write(duplicate.limit(duplicate.position() + bytesWritten), position);
+    return bytesWritten;
   }
 
   @Override
   public long write(ByteBuffer[] sources, int offset, int length) throws IOException {
-    long written = 0;
+    long bytesWritten = 0;
     for (int i = offset; i < offset + length; i++) {
-      written += write(sources[i]);
+      bytesWritten += write(sources[i]);
     }
-    return written;
+    return bytesWritten;
   }
 
   @Override
   public long position() throws IOException {
-    return real.position();
+    return delegate.position();
   }
 
   @Override
   public FileChannel position(long newPosition) throws IOException {
-    real.position(newPosition);
+    delegate.position(newPosition);
     return this;
   }
 
   @Override
   public long size() throws IOException {
-    return real.size();
+    return delegate.size();
   }
 
   @Override
   public FileChannel truncate(long size) throws IOException {
-    boolean cuts = size < real.size();
-    real.truncate(size);
-    if (cuts) {
-      model.truncate(size);
+    boolean shrinks = size < delegate.size();
+    delegate.truncate(size);
+    if (shrinks) {
+      simulatedFile.truncate(size);
     }
     return this;
   }
 
   @Override
   public void force(boolean metaData) throws IOException {
-    model.force();
+    simulatedFile.force();
   }
 
   @Override
   public int read(ByteBuffer target, long position) throws IOException {
-    return real.read(target, position);
+    return delegate.read(target, position);
   }
 
   @Override
   public int write(ByteBuffer source, long position) throws IOException {
-    ByteBuffer again = source.duplicate();
-    int written = real.write(source, position);
-    model.write(again.limit(again.position() + written), position);
-    return written;
+    ByteBuffer duplicate = source.duplicate();
+    int bytesWritten = delegate.write(source, position);
+    simulatedFile.write(duplicate.limit(duplicate.position() + bytesWritten), position);
+    return bytesWritten;
   }
 
   @Override
   public long transferTo(long position, long count, WritableByteChannel target) throws IOException {
-    return real.transferTo(position, count, target);
+    return delegate.transferTo(position, count, target);
   }
 
   @Override
   public long transferFrom(ReadableByteChannel source, long position, long count) {
-    throw new UnsupportedOperationException("not mirrored");
+    throw new UnsupportedOperationException("transferFrom is not mirrored");
   }
 
   @Override
   public MappedByteBuffer map(MapMode mode, long position, long size) {
-    throw new UnsupportedOperationException("not mirrored");
+    throw new UnsupportedOperationException("memory-mapped I/O is not mirrored");
   }
 
   @Override
   public FileLock lock(long position, long size, boolean shared) throws IOException {
-    return real.lock(position, size, shared);
+    return delegate.lock(position, size, shared);
   }
 
   @Override
   public FileLock tryLock(long position, long size, boolean shared) throws IOException {
-    return real.tryLock(position, size, shared);
+    return delegate.tryLock(position, size, shared);
   }
 
   @Override
   protected void implCloseChannel() throws IOException {
-    real.close();
-    model.close();
+    delegate.close();
+    simulatedFile.close();
   }
 }

@@ -6,7 +6,7 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.ReplicaFiles;
 import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.api.ReplicatedState;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.journal.AckWatermarks;
 import java.io.IOException;
@@ -32,23 +32,23 @@ import org.junit.jupiter.api.io.TempDir;
 class RebuildTest {
   @TempDir Path directory;
 
-  private TestCluster cluster() throws Exception {
+  private TestCluster startCluster() throws Exception {
     return new TestCluster(directory, 3, 1, ReplicationSettings.forTests()).startAll();
   }
 
-  private static void write(TestCluster cluster, String name, int count) throws Exception {
+  private static void write(TestCluster cluster, String prefix, int count) throws Exception {
     for (int i = 0; i < count; i++) {
-      cluster.submitUntilApplied(1, name + "-" + i + "-" + "x".repeat(1_000));
+      cluster.submitUntilApplied(1, prefix + "-" + i + "-" + "x".repeat(1_000));
     }
   }
 
-  private static Path journal(TestCluster cluster, int id) {
-    Path broker = cluster.brokerDirectory(id);
-    return new ReplicaFiles(broker, cluster.network.spec(1)).journal();
+  private static Path journalDirectory(TestCluster cluster, int id) {
+    Path brokerDirectory = cluster.brokerDirectory(id);
+    return new ReplicaFiles(brokerDirectory, cluster.network.spec(1)).journal();
   }
 
-  static long journalStart(TestCluster cluster, int id) throws IOException {
-    try (var files = Files.list(journal(cluster, id))) {
+  static long journalStartIndex(TestCluster cluster, int id) throws IOException {
+    try (var files = Files.list(journalDirectory(cluster, id))) {
       return files
           .map(path -> path.getFileName().toString())
           .filter(name -> name.startsWith("log_"))
@@ -60,129 +60,130 @@ class RebuildTest {
   }
 
   @Test
-  void aBrokerAwayForLongerThanTheJournalIsKeptIsRebuilt() throws Exception {
-    try (TestCluster cluster = cluster()) {
+  void replicaIsRebuiltAfterOutageLongerThanJournalRetention() throws Exception {
+    try (TestCluster cluster = startCluster()) {
       write(cluster, "first", 20);
       cluster.stop(3);
       write(cluster, "away", 300);
       Awaitility.await()
           .atMost(Duration.ofSeconds(5))
-          .until(() -> Math.min(journalStart(cluster, 1), journalStart(cluster, 2)) > 30);
-      RegisterState before = cluster.state(3, 1);
+          .until(() -> Math.min(journalStartIndex(cluster, 1), journalStartIndex(cluster, 2)) > 30);
+      RegisterState oldState = cluster.state(3, 1);
 
       cluster.start(3, true);
 
       write(cluster, "back", 20);
-      cluster.awaitEqual(1);
+      cluster.awaitConvergence(1);
       assertThat(cluster.state(3, 1).payloads()).hasSize(340);
-      Awaitility.await().until(() -> cluster.state(3, 1) != before);
+      Awaitility.await().until(() -> cluster.state(3, 1) != oldState);
       assertThat(cluster.failures).isEmpty();
     }
   }
 
   @Test
-  void aLaggingFollowerKeepsTheOthersFromPurging() throws Exception {
-    try (TestCluster cluster = cluster()) {
+  void laggingFollowerPreventsJournalPurge() throws Exception {
+    try (TestCluster cluster = startCluster()) {
       write(cluster, "first", 20);
       cluster.crash(3);
       write(cluster, "away", 50);
       cluster.brokers.get(1).checkpoint(1);
       cluster.brokers.get(2).checkpoint(1);
 
-      assertThat(journalStart(cluster, 1)).isLessThan(25);
-      assertThat(journalStart(cluster, 2)).isLessThan(25);
+      assertThat(journalStartIndex(cluster, 1)).isLessThan(25);
+      assertThat(journalStartIndex(cluster, 2)).isLessThan(25);
     }
   }
 
   @Test
-  void aRunningFollowerIsRebuiltWhileOthersWrite() throws Exception {
-    try (TestCluster cluster = cluster()) {
+  void runningFollowerIsRebuiltDuringWrites() throws Exception {
+    try (TestCluster cluster = startCluster()) {
       write(cluster, "first", 50);
       int follower = cluster.awaitLeader(1).brokerId() % 3 + 1;
-      RegisterState before = cluster.state(follower, 1);
+      RegisterState oldState = cluster.state(follower, 1);
 
       cluster.brokers.get(follower).rebuild(1);
 
       write(cluster, "meanwhile", 50);
-      Awaitility.await().until(() -> cluster.state(follower, 1) != before);
-      cluster.awaitEqual(1);
+      Awaitility.await().until(() -> cluster.state(follower, 1) != oldState);
+      cluster.awaitConvergence(1);
       assertThat(cluster.state(follower, 1).payloads()).hasSize(100);
     }
   }
 
   @Test
-  void aFollowerRebuiltWithEntriesOnTheirWayToItHearsFromTheSameLeaderAgain() throws Exception {
-    try (TestCluster cluster = cluster()) {
+  void leaderResumesReplicationToFollowerRebuiltWithEntriesInFlight() throws Exception {
+    try (TestCluster cluster = startCluster()) {
       write(cluster, "first", 1);
       for (int round = 1; round <= 4; round++) {
-        // A rebuilt replica may come back in a later term. A leader that hands over takes nothing.
+        // Wait for a stable leader: a rebuilt replica may rejoin with a higher term, and a leader
+        // rejects proposals during a leadership transfer.
         Awaitility.await()
             .until(
                 () ->
                     cluster.brokers.values().stream()
-                        .allMatch(broker -> broker.rebuildsUnderWay() == 0));
+                        .allMatch(broker -> broker.rebuildsInProgress() == 0));
         int leader = cluster.awaitPreferredLeader(1).brokerId();
         int follower = (leader + round % 2) % 3 + 1;
-        RegisterState before = cluster.state(follower, 1);
+        RegisterState oldState = cluster.state(follower, 1);
 
-        var onTheirWay = submitAtOnce(cluster, "round-" + round, 200);
-        awaitRebuilt(cluster, follower, before);
+        var inFlight = submitConcurrently(cluster, "round-" + round, 200);
+        awaitRebuilt(cluster, follower, oldState);
 
-        onTheirWay.get(20, TimeUnit.SECONDS);
-        cluster.awaitEqual(1);
+        inFlight.get(20, TimeUnit.SECONDS);
+        cluster.awaitConvergence(1);
         assertThat(cluster.state(follower, 1).payloads()).hasSize(1 + 200 * round);
       }
     }
   }
 
   @Test
-  void aRebuiltReplicaHasAllThatItHadAckedHoweverSlowlyTheLeaderApplies() throws Exception {
-    try (TestCluster cluster = cluster()) {
+  void rebuiltReplicaHasAllAckedEntriesEvenIfLeaderAppliesSlowly() throws Exception {
+    try (TestCluster cluster = startCluster()) {
       write(cluster, "first", 1);
       int leader = cluster.awaitPreferredLeader(1).brokerId();
       int follower = leader % 3 + 1;
-      Semaphore entries = new Semaphore(100);
-      cluster.state(leader, 1).beforeApply = entries::acquireUninterruptibly;
-      RegisterState before = cluster.state(follower, 1);
+      Semaphore applyPermits = new Semaphore(100);
+      cluster.state(leader, 1).beforeApply = applyPermits::acquireUninterruptibly;
+      RegisterState oldState = cluster.state(follower, 1);
       try {
-        var _ = submitAtOnce(cluster, "acked", 200);
-        Awaitility.await().until(() -> before.applied() == 201);
+        var _ = submitConcurrently(cluster, "acked", 200);
+        Awaitility.await().until(() -> oldState.appliedCount() == 201);
 
         cluster.brokers.get(follower).rebuild(1);
-        awaitRebuilt(cluster, follower, before);
+        awaitRebuilt(cluster, follower, oldState);
 
-        assertThat(cluster.state(follower, 1).applied()).isEqualTo(201);
+        assertThat(cluster.state(follower, 1).appliedCount()).isEqualTo(201);
       } finally {
-        entries.release(1_000);
+        applyPermits.release(1_000);
       }
-      cluster.awaitEqual(1);
+      cluster.awaitConvergence(1);
     }
   }
 
   @Test
-  void aPreferredReplicaIsNotHandedTheLeadershipWhileItIsRebuilt() throws Exception {
-    try (TestCluster cluster = cluster()) {
+  void leadershipIsNotTransferredToPreferredReplicaDuringRebuild() throws Exception {
+    try (TestCluster cluster = startCluster()) {
       write(cluster, "first", 10);
       int preferred = cluster.awaitPreferredLeader(1).brokerId();
-      RegisterState before = cluster.state(preferred, 1);
-      CountDownLatch written = new CountDownLatch(1);
-      cluster.beforeNewState = () -> await(written);
+      RegisterState oldState = cluster.state(preferred, 1);
+      CountDownLatch writesFinished = new CountDownLatch(1);
+      cluster.beforeNewState = () -> await(writesFinished);
       cluster.brokers.get(preferred).rebuild(1);
       Awaitility.await().until(() -> !cluster.brokers.get(preferred).status(1).running());
       write(cluster, "meanwhile", 1);
 
-      List<RoundOutcome> outcomes = new ArrayList<>();
+      List<ProposalOutcome> outcomes = new ArrayList<>();
       long startedNanos = System.nanoTime();
       while (System.nanoTime() - startedNanos < TimeUnit.MILLISECONDS.toNanos(800)) {
         outcomes.add(cluster.submit(1, "then-" + outcomes.size()));
       }
-      written.countDown();
+      writesFinished.countDown();
 
       assertThat(outcomes)
           .noneMatch(outcome -> outcome.toString().contains("LeaderSteppingDownException"));
-      Awaitility.await().until(() -> cluster.state(preferred, 1) != before);
+      Awaitility.await().until(() -> cluster.state(preferred, 1) != oldState);
       cluster.awaitPreferredLeader(1);
-      cluster.awaitEqual(1);
+      cluster.awaitConvergence(1);
     }
   }
 
@@ -194,91 +195,101 @@ class RebuildTest {
     }
   }
 
-  /** Again if it was not done with the last one. */
-  private static void awaitRebuilt(TestCluster cluster, int id, RegisterState before) {
+  /**
+   * Requests a rebuild and waits for it. Repeats the request in case the previous rebuild was still
+   * running.
+   */
+  private static void awaitRebuilt(TestCluster cluster, int id, RegisterState oldState) {
     Awaitility.await()
         .pollInterval(Duration.ofMillis(2))
         .until(
             () -> {
-              if (cluster.state(id, 1) == before) {
+              if (cluster.state(id, 1) == oldState) {
                 cluster.brokers.get(id).rebuild(1);
               }
-              return cluster.state(id, 1) != before && cluster.state(id, 1).applied() > 0;
+              return cluster.state(id, 1) != oldState && cluster.state(id, 1).appliedCount() > 0;
             });
   }
 
-  private static CompletableFuture<Void> submitAtOnce(TestCluster cluster, String name, int count) {
+  private static CompletableFuture<Void> submitConcurrently(
+      TestCluster cluster, String prefix, int count) {
     long term = cluster.awaitLeader(1).term();
-    CompletableFuture<?>[] all = new CompletableFuture<?>[count];
+    CompletableFuture<?>[] futures = new CompletableFuture<?>[count];
     for (int i = 0; i < count; i++) {
-      byte[] payload = (name + "-" + i).getBytes(StandardCharsets.UTF_8);
-      all[i] = cluster.network.group(1).submit(term, ByteBuffer.wrap(payload));
+      byte[] payload = (prefix + "-" + i).getBytes(StandardCharsets.UTF_8);
+      futures[i] = cluster.network.group(1).submit(term, ByteBuffer.wrap(payload));
     }
-    return CompletableFuture.allOf(all);
+    return CompletableFuture.allOf(futures);
   }
 
-  /** A leader that nobody followed wrote it, in a term that the others never saw. */
+  /**
+   * Simulates an entry written by an isolated leader, in a term that never reached the other
+   * members.
+   */
   @Test
-  void whatWasNeverCommittedIsNotHeldAgainstAReplicaThatWasRebuilt() throws Exception {
-    try (TestCluster cluster = cluster()) {
+  void watermarkOfUncommittedEntryDoesNotTriggerSecondRebuild() throws Exception {
+    try (TestCluster cluster = startCluster()) {
       write(cluster, "first", 5);
-      cluster.awaitEqual(1);
-      ReplicaStatus now = cluster.brokers.get(2).status(1);
-      TermIndex neverCommitted = TermIndex.valueOf(now.term() + 1, now.appliedIndex());
-      cluster.network.votes().learn(1, 2, neverCommitted, TermIndex.INITIAL_VALUE, 0);
-      Awaitility.await().until(() -> notedOfItself(cluster, 2).equals(Optional.of(neverCommitted)));
-      RegisterState before = cluster.state(2, 1);
+      cluster.awaitConvergence(1);
+      ReplicaStatus status = cluster.brokers.get(2).status(1);
+      TermIndex neverCommitted = TermIndex.valueOf(status.term() + 1, status.appliedIndex());
+      cluster.network.voteGuard().recordProgress(1, 2, neverCommitted, TermIndex.INITIAL_VALUE, 0);
+      Awaitility.await()
+          .until(() -> readOwnAckWatermark(cluster, 2).equals(Optional.of(neverCommitted)));
+      RegisterState oldState = cluster.state(2, 1);
       cluster.brokers.get(2).rebuild(1);
-      // The crash shall come before the broker's next periodic note.
+      // Poll frequently, so that the crash precedes the next periodic ack watermark write.
       Awaitility.await()
           .pollInterval(Duration.ofMillis(2))
-          .until(() -> cluster.state(2, 1) != before && cluster.brokers.get(2).status(1).running());
+          .until(
+              () -> cluster.state(2, 1) != oldState && cluster.brokers.get(2).status(1).running());
       cluster.crash(2);
-      int made = cluster.statesMade();
+      int initialStateCount = cluster.createdStateCount();
 
       cluster.start(2, true);
 
       write(cluster, "again", 1);
-      cluster.awaitEqual(1);
-      assertThat(cluster.statesMade())
-          .as("states made: its start's, no rebuild's")
-          .isEqualTo(made + 1);
+      cluster.awaitConvergence(1);
+      assertThat(cluster.createdStateCount())
+          .as("states created: one for the restart, none for a rebuild")
+          .isEqualTo(initialStateCount + 1);
     }
   }
 
-  private static Optional<TermIndex> notedOfItself(TestCluster cluster, int id) throws IOException {
-    return AckWatermarks.look(
+  private static Optional<TermIndex> readOwnAckWatermark(TestCluster cluster, int id)
+      throws IOException {
+    return AckWatermarks.read(
             cluster.disk, cluster.brokerDirectory(id), cluster.network.spec(1).id())
-        .map(note -> note.members().get(id));
+        .map(watermark -> watermark.lastDurableByMember().get(id));
   }
 
-  /** Another follower may lack the same entry, so only a leader can tell what was acked. */
+  /** Another follower may lack the same entry, so only the leader is a safe source. */
   @Test
-  void aReplicaThatLacksWhatItAckedIsNotRebuiltFromAFollower() throws Exception {
-    try (TestCluster cluster = cluster()) {
+  void replicaMissingAckedEntriesIsNotRebuiltFromFollower() throws Exception {
+    try (TestCluster cluster = startCluster()) {
       write(cluster, "first", 5);
-      cluster.awaitEqual(1);
+      cluster.awaitConvergence(1);
       cluster.crash(1);
       write(cluster, "then", 1);
-      cluster.awaitEqual(1);
+      cluster.awaitConvergence(1);
       int leader = cluster.awaitLeader(1).brokerId();
-      ReplicaStatus now = cluster.brokers.get(leader).status(1);
-      TermIndex acked = TermIndex.valueOf(now.term(), now.appliedIndex() + 1);
+      ReplicaStatus status = cluster.brokers.get(leader).status(1);
+      TermIndex acked = TermIndex.valueOf(status.term(), status.appliedIndex() + 1);
 
-      cluster.network.broker(leader).orElseThrow().rebuildLost(1, acked);
+      cluster.network.broker(leader).orElseThrow().rebuildIfMissing(1, acked);
 
       Awaitility.await().until(() -> !cluster.brokers.get(leader).status(1).running());
       Awaitility.await()
           .during(Duration.ofSeconds(1))
           .until(() -> !cluster.brokers.get(leader).status(1).running());
       cluster.start(1, true);
-      cluster.awaitEqual(1);
+      cluster.awaitConvergence(1);
     }
   }
 
   @Test
-  void aKnownBrokerWithALostDiskIsRebuiltAndDoesNotVoteBefore() throws Exception {
-    try (TestCluster cluster = cluster()) {
+  void memberWithLostDiskDoesNotVoteUntilRebuilt() throws Exception {
+    try (TestCluster cluster = startCluster()) {
       write(cluster, "first", 50);
       cluster.crashAll();
       new SystemDisk().deleteTree(cluster.brokerDirectory(1));
@@ -289,17 +300,17 @@ class RebuildTest {
       cluster.start(3, true);
 
       write(cluster, "again", 5);
-      cluster.awaitEqual(1);
+      cluster.awaitConvergence(1);
       assertThat(cluster.state(1, 1).payloads()).hasSize(55);
     }
   }
 
   @Test
-  void aDamagedMiddleOfTheJournalIsNotVotedWith() throws Exception {
+  void replicaWithMidJournalCorruptionDoesNotVote() throws Exception {
     try (TestCluster cluster =
-        new TestCluster(directory, 3, 1, TestCluster.rareCheckpoints()).startAll()) {
+        new TestCluster(directory, 3, 1, TestCluster.withManualCheckpoints()).startAll()) {
       write(cluster, "first", 10);
-      cluster.awaitEqual(1);
+      cluster.awaitConvergence(1);
       cluster.crashAll();
       flipByte(largestSegment(cluster, 1), 3_000);
       cluster.start(1, true);
@@ -309,40 +320,42 @@ class RebuildTest {
       cluster.start(3, true);
 
       write(cluster, "again", 5);
-      cluster.awaitEqual(1);
+      cluster.awaitConvergence(1);
       assertThat(cluster.state(1, 1).payloads()).hasSize(15);
     }
   }
 
   @Test
-  void aTornTailOfTheJournalIsCutAndFilledAgain() throws Exception {
-    try (TestCluster cluster = cluster()) {
+  void tornJournalTailIsTruncatedWithoutRebuild() throws Exception {
+    try (TestCluster cluster = startCluster()) {
       write(cluster, "first", 10);
-      cluster.awaitEqual(1);
+      cluster.awaitConvergence(1);
       cluster.crashAll();
       Path segment = openSegment(cluster, 1);
       Files.write(segment, new byte[] {77, 8, 1, 16, 40, 3}, StandardOpenOption.APPEND);
-      RegisterState before = cluster.state(1, 1);
+      RegisterState oldState = cluster.state(1, 1);
       for (int id = 1; id <= 3; id++) {
         cluster.start(id, true);
       }
-      RegisterState restarted = cluster.state(1, 1);
+      RegisterState restartedState = cluster.state(1, 1);
 
       write(cluster, "again", 5);
 
-      cluster.awaitEqual(1);
-      assertThat(cluster.state(1, 1)).isSameAs(restarted).isNotSameAs(before);
-      assertThat(restarted.payloads()).hasSize(15);
+      cluster.awaitConvergence(1);
+      assertThat(cluster.state(1, 1)).isSameAs(restartedState).isNotSameAs(oldState);
+      assertThat(restartedState.payloads()).hasSize(15);
     }
   }
 
   @Test
-  void aFailedJournalFailsItsBrokerAndTheOthersGoOn() throws Exception {
-    try (TestCluster cluster = cluster()) {
+  void journalFailureFailsOnlyItsBroker() throws Exception {
+    try (TestCluster cluster = startCluster()) {
       write(cluster, "first", 10);
       int leader = cluster.awaitLeader(1).brokerId();
-      // Renamed away, no file can be created in it: the next roll fails.
-      Files.move(journal(cluster, leader), journal(cluster, leader).resolveSibling("gone"));
+      // Move the journal directory away, so that the next segment roll fails.
+      Files.move(
+          journalDirectory(cluster, leader),
+          journalDirectory(cluster, leader).resolveSibling("gone"));
 
       for (int i = 0; i < 60; i++) {
         var _ = cluster.submit(1, "then-" + i + "-" + "x".repeat(1_000));
@@ -353,13 +366,13 @@ class RebuildTest {
       assertThat(cluster.brokers.get(leader).status(1).running()).isFalse();
       cluster.brokers.remove(leader).close();
       cluster.submitUntilApplied(1, "last");
-      cluster.awaitEqual(1);
+      cluster.awaitConvergence(1);
     }
   }
 
   @Test
-  void aFailedStateFailsItsBrokerAndTheOthersGoOn() throws Exception {
-    try (TestCluster cluster = cluster()) {
+  void stateMachineFailureFailsOnlyItsBroker() throws Exception {
+    try (TestCluster cluster = startCluster()) {
       write(cluster, "first", 10);
       int follower = cluster.awaitLeader(1).brokerId() % 3 + 1;
       cluster.state(follower, 1).failNextApply = new IOException("disk is broken");
@@ -371,35 +384,35 @@ class RebuildTest {
       cluster.brokers.remove(follower).close();
       cluster.start(follower, true);
       cluster.submitUntilApplied(1, "last");
-      cluster.awaitEqual(1);
+      cluster.awaitConvergence(1);
     }
   }
 
   @Test
-  void aFollowerThatLosesItsStateIsRebuiltWhileTheOthersGoOn() throws Exception {
-    try (TestCluster cluster = cluster()) {
+  void followerWithLostStateIsRebuiltWhileWritesContinue() throws Exception {
+    try (TestCluster cluster = startCluster()) {
       write(cluster, "first", 10);
-      assertRebuilt(cluster, cluster.awaitLeader(1).brokerId() % 3 + 1);
+      assertRebuiltAfterStateLoss(cluster, cluster.awaitLeader(1).brokerId() % 3 + 1);
     }
   }
 
   @Test
-  void aLeaderThatLosesItsStateIsRebuiltFromTheNextOne() throws Exception {
-    try (TestCluster cluster = cluster()) {
+  void leaderWithLostStateIsRebuiltFromNextLeader() throws Exception {
+    try (TestCluster cluster = startCluster()) {
       write(cluster, "first", 10);
-      assertRebuilt(cluster, cluster.awaitLeader(1).brokerId());
+      assertRebuiltAfterStateLoss(cluster, cluster.awaitLeader(1).brokerId());
     }
   }
 
-  private static void assertRebuilt(TestCluster cluster, int id) throws Exception {
-    RegisterState before = cluster.state(id, 1);
-    before.failNextApply = new ReplicatedState.LostReplicaException("a damaged batch");
+  private static void assertRebuiltAfterStateLoss(TestCluster cluster, int id) throws Exception {
+    RegisterState oldState = cluster.state(id, 1);
+    oldState.failNextApply = new ReplicatedState.LostReplicaException("corrupt batch");
 
     write(cluster, "then", 10);
 
-    Awaitility.await().until(() -> cluster.state(id, 1) != before);
+    Awaitility.await().until(() -> cluster.state(id, 1) != oldState);
     write(cluster, "again", 10);
-    cluster.awaitEqual(1);
+    cluster.awaitConvergence(1);
     assertThat(cluster.state(id, 1).payloads()).hasSize(30).doesNotHaveDuplicates();
     assertThat(cluster.failures).isEmpty();
   }
@@ -412,16 +425,16 @@ class RebuildTest {
   }
 
   private static Path openSegment(TestCluster cluster, int id) throws IOException {
-    List<Path> found;
-    try (var files = Files.list(journal(cluster, id))) {
-      found = files.filter(f -> f.toString().contains("log_inprogress")).toList();
+    List<Path> segments;
+    try (var files = Files.list(journalDirectory(cluster, id))) {
+      segments = files.filter(f -> f.toString().contains("log_inprogress")).toList();
     }
-    assertThat(found).hasSize(1);
-    return found.getFirst();
+    assertThat(segments).hasSize(1);
+    return segments.getFirst();
   }
 
   private static Path largestSegment(TestCluster cluster, int id) throws IOException {
-    try (var files = Files.list(journal(cluster, id))) {
+    try (var files = Files.list(journalDirectory(cluster, id))) {
       return files
           .filter(f -> f.getFileName().toString().startsWith("log_"))
           .max(Comparator.comparingLong(f -> f.toFile().length()))

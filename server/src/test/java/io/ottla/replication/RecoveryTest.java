@@ -3,7 +3,7 @@ package io.ottla.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.api.ReplicaStatus;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.api.ReplicationSettings;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,85 +20,86 @@ class RecoveryTest {
   @TempDir Path directory;
 
   @Test
-  void everyEntryIsAppliedOnceThroughCrashesAndRestartsAtRandomPoints() throws Exception {
+  void entriesAreAppliedExactlyOnceAcrossRandomCrashesAndRestarts() throws Exception {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     Random random = new Random(seed);
-    Set<String> refused = new HashSet<>();
+    Set<String> rejected = new HashSet<>();
     List<String> acked = new ArrayList<>();
-    int down = 0;
+    int downBroker = 0;
     try (TestCluster cluster =
         new TestCluster(directory, 3, 1, ReplicationSettings.forTests()).startAll()) {
-      for (int event = 0; event < 7; event++) {
+      for (int step = 0; step < 7; step++) {
         int count = 20 + random.nextInt(60);
         for (int i = 0; i < count; i++) {
-          String payload = event + "-" + i + "-" + "x".repeat(random.nextInt(2_000));
+          String payload = step + "-" + i + "-" + "x".repeat(random.nextInt(2_000));
           switch (cluster.submit(1, payload)) {
-            case RoundOutcome.Applied applied -> acked.add(payload);
-            case RoundOutcome.NotAppended no -> refused.add(payload);
-            case RoundOutcome.Unknown unknown -> {}
+            case ProposalOutcome.Applied applied -> acked.add(payload);
+            case ProposalOutcome.NotAppended notAppended -> rejected.add(payload);
+            case ProposalOutcome.Unknown unknown -> {}
           }
         }
-        if (down > 0) {
-          cluster.start(down, true);
-          down = 0;
+        if (downBroker > 0) {
+          cluster.start(downBroker, true);
+          downBroker = 0;
         } else if (random.nextInt(4) == 0) {
           cluster.crashAll();
           for (int id = 1; id <= 3; id++) {
             cluster.start(id, true);
           }
         } else {
-          down = 1 + random.nextInt(3);
+          downBroker = 1 + random.nextInt(3);
           if (random.nextBoolean()) {
-            cluster.crash(down);
+            cluster.crash(downBroker);
           } else {
-            cluster.stop(down);
+            cluster.stop(downBroker);
           }
         }
       }
-      if (down > 0) {
-        cluster.start(down, true);
+      if (downBroker > 0) {
+        cluster.start(downBroker, true);
       }
 
       cluster.submitUntilApplied(1, "last");
 
-      cluster.awaitEqual(1);
-      List<String> found = cluster.state(1, 1).payloads();
-      assertThat(found).as("seed %d", seed).doesNotHaveDuplicates().containsSubsequence(acked);
-      assertThat(found).as("seed %d", seed).noneMatch(refused::contains);
+      cluster.awaitConvergence(1);
+      List<String> payloads = cluster.state(1, 1).payloads();
+      assertThat(payloads).as("seed %d", seed).doesNotHaveDuplicates().containsSubsequence(acked);
+      assertThat(payloads).as("seed %d", seed).noneMatch(rejected::contains);
       assertThat(cluster.failures).as("seed %d", seed).isEmpty();
     }
   }
 
-  /** Until then, a reader would see fewer entries than before the start. */
+  /** Otherwise, a reader would see fewer entries than before the restart. */
   @Test
-  void afterAStartNoReplicaIsSureOfWhatItShowsBeforeItHasAllThatWasApplied() throws Exception {
+  void restartedReplicaIsNotUpToDateUntilReplayCompletes() throws Exception {
     try (TestCluster cluster =
-        new TestCluster(directory, 3, 1, TestCluster.rareCheckpoints()).startAll()) {
+        new TestCluster(directory, 3, 1, TestCluster.withManualCheckpoints()).startAll()) {
       for (int i = 0; i < 20; i++) {
         cluster.submitUntilApplied(1, "before-" + i);
       }
-      cluster.awaitEqual(1);
-      long applied = cluster.brokers.get(1).status(1).appliedIndex();
+      cluster.awaitConvergence(1);
+      long appliedIndex = cluster.brokers.get(1).status(1).appliedIndex();
       cluster.crashAll();
-      Semaphore entries = new Semaphore(3 * 10);
-      cluster.beforeApply = entries::acquireUninterruptibly;
+      Semaphore applyPermits = new Semaphore(3 * 10);
+      cluster.beforeApply = applyPermits::acquireUninterruptibly;
 
-      List<ReplicaStatus> early;
+      List<ReplicaStatus> statusesDuringReplay;
       try {
-        cluster.startTogether(List.of(1, 2, 3));
+        cluster.startConcurrently(List.of(1, 2, 3));
         Awaitility.await()
             .until(
                 () ->
                     cluster.brokers.values().stream()
-                        .allMatch(broker -> broker.status(1).commitIndex() > applied));
-        early = cluster.brokers.values().stream().map(broker -> broker.status(1)).toList();
+                        .allMatch(broker -> broker.status(1).commitIndex() > appliedIndex));
+        statusesDuringReplay =
+            cluster.brokers.values().stream().map(broker -> broker.status(1)).toList();
       } finally {
-        entries.release(1_000);
+        applyPermits.release(1_000);
       }
 
-      assertThat(early)
+      assertThat(statusesDuringReplay)
           .filteredOn(ReplicaStatus::upToDate)
-          .allMatch(status -> status.appliedIndex() >= applied);
+          .allMatch(status -> status.appliedIndex() >= appliedIndex);
       Awaitility.await()
           .until(
               () ->

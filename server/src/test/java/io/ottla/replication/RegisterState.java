@@ -16,9 +16,9 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * A replicated state for tests: one file to which every entry is appended, {@code index i64 | term
- * i64 | length i32 | payload}, and a running checksum of it. Two replicas that applied the same
- * entries have the same bytes.
+ * A replicated state machine for tests that appends every entry to one file, as {@code index i64 |
+ * term i64 | length i32 | payload}. Replicas that have applied the same entries have identical
+ * files, and can be compared by {@link #checksum}.
  */
 public final class RegisterState implements ReplicatedState {
   private final Disk disk;
@@ -26,11 +26,11 @@ public final class RegisterState implements ReplicatedState {
   private final Path directory;
   private DiskFile file;
   private long sizeBytes;
-  private volatile long applied;
+  private volatile long appliedCount;
   private volatile boolean closed;
   volatile IOException failNextApply;
   public volatile Runnable beforeApply = () -> {};
-  volatile Runnable beforeForce = () -> {};
+  volatile Runnable beforeFsync = () -> {};
 
   public RegisterState(Disk disk, Path brokerDirectory, int group) {
     this.disk = disk;
@@ -38,26 +38,27 @@ public final class RegisterState implements ReplicatedState {
     this.directory = Path.of("registers", "group-" + group);
   }
 
-  private Path path() {
+  private Path relativePath() {
     return directory.resolve("entries");
   }
 
   @Override
   public void restore(Optional<byte[]> checkpoint) throws IOException {
-    Path absolute = brokerDirectory.resolve(path());
+    Path absolutePath = brokerDirectory.resolve(relativePath());
     if (checkpoint.isEmpty()) {
-      disk.deleteTree(absolute.getParent());
-      disk.createDirectories(absolute.getParent());
-      file = disk.open(absolute, OpenMode.CREATE);
+      disk.deleteTree(absolutePath.getParent());
+      disk.createDirectories(absolutePath.getParent());
+      file = disk.open(absolutePath, OpenMode.CREATE);
       return;
     }
     ByteBuffer bytes = ByteBuffer.wrap(checkpoint.get());
     sizeBytes = bytes.getLong();
-    applied = bytes.getLong();
-    if (!disk.exists(absolute) || disk.sizeBytes(absolute) < sizeBytes) {
-      throw new LostReplicaException("file is short: " + absolute);
+    appliedCount = bytes.getLong();
+    if (!disk.exists(absolutePath) || disk.sizeBytes(absolutePath) < sizeBytes) {
+      throw new LostReplicaException(
+          "file is missing or shorter than its checkpoint: " + absolutePath);
     }
-    file = disk.open(absolute, OpenMode.READ_WRITE);
+    file = disk.open(absolutePath, OpenMode.READ_WRITE);
     file.truncate(sizeBytes);
   }
 
@@ -73,19 +74,19 @@ public final class RegisterState implements ReplicatedState {
     int length = bytes.remaining();
     file.write(bytes, sizeBytes);
     sizeBytes += length;
-    long count = applied + 1;
-    applied = count;
+    long count = appliedCount + 1;
+    appliedCount = count;
     return ByteBuffer.allocate(8).putLong(count).flip();
   }
 
   @Override
   public Capture capture() {
     long size = sizeBytes;
-    byte[] state = ByteBuffer.allocate(16).putLong(size).putLong(applied).array();
+    byte[] state = ByteBuffer.allocate(16).putLong(size).putLong(appliedCount).array();
     return new Capture() {
       @Override
       public void force() throws IOException {
-        beforeForce.run();
+        beforeFsync.run();
         file.force();
         disk.forceDirectory(brokerDirectory.resolve(directory));
       }
@@ -97,11 +98,11 @@ public final class RegisterState implements ReplicatedState {
 
       @Override
       public List<PinnedFile> files() {
-        return List.of(new PinnedFile(path(), size));
+        return List.of(new PinnedFile(relativePath(), size));
       }
 
       @Override
-      public void durable() {}
+      public void releaseObsoleteFiles() {}
     };
   }
 
@@ -118,15 +119,15 @@ public final class RegisterState implements ReplicatedState {
     }
   }
 
-  /** How many entries it holds. */
-  long applied() {
-    return applied;
+  /** Returns the number of applied entries. */
+  long appliedCount() {
+    return appliedCount;
   }
 
-  /** All payloads, in order; from the file, not from memory. */
+  /** Reads the payloads of all applied entries from the file, in order. */
   public List<String> payloads() throws IOException {
     List<String> payloads = new ArrayList<>();
-    ByteBuffer bytes = content();
+    ByteBuffer bytes = readContent();
     while (bytes.hasRemaining()) {
       bytes.position(bytes.position() + 16);
       byte[] payload = new byte[bytes.getInt()];
@@ -136,15 +137,16 @@ public final class RegisterState implements ReplicatedState {
     return payloads;
   }
 
+  /** Reads the entire file and returns its CRC32C. */
   public long checksum() throws IOException {
     CRC32C checksum = new CRC32C();
-    checksum.update(content());
+    checksum.update(readContent());
     return checksum.getValue();
   }
 
-  private ByteBuffer content() throws IOException {
+  private ByteBuffer readContent() throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    out.write(disk.readAll(brokerDirectory.resolve(path())));
+    out.write(disk.readAll(brokerDirectory.resolve(relativePath())));
     return ByteBuffer.wrap(out.toByteArray());
   }
 }

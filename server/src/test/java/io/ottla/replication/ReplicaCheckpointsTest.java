@@ -29,42 +29,47 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What one replica's checkpoints leave of its files and its journal. */
+/** Tests which state files and journal entries a replica retains for its checkpoints. */
 class ReplicaCheckpointsTest {
   @TempDir Path directory;
 
   private final GroupSpec spec = new GroupSpec(1, UUID.randomUUID(), List.of(1, 2), 1);
   private final ClusterNetwork network = new ClusterNetwork(UUID.randomUUID(), List.of(spec));
-  private final FakeDivision engine = new FakeDivision(network, spec, 1);
-  private final FilesState state = new FilesState();
+  private final FakeDivision ratis = new FakeDivision(network, spec, 1);
+  private final FilePerEntryState state = new FilePerEntryState();
   private GroupReplica replica;
   private ReplicaCheckpoints checkpoints;
 
-  /** A state that makes a file for each entry and gives some up. For one thread. */
-  private static final class FilesState implements ReplicatedState {
-    /** The files that the state uses, by the index of their entry. */
-    private final Set<Long> used = new HashSet<>();
+  /**
+   * A state machine that simulates creating a file for each entry and making some older files
+   * obsolete. Not thread-safe.
+   */
+  private static final class FilePerEntryState implements ReplicatedState {
+    /** The files that the current state references, identified by entry index. */
+    private final Set<Long> referencedFiles = new HashSet<>();
 
-    /** All files, as no checkpoint may have let them go yet. */
-    private final Set<Long> present = new HashSet<>();
+    /** All files, including obsolete ones that no checkpoint has released yet. */
+    private final Set<Long> existingFiles = new HashSet<>();
 
     @Override
     public void restore(Optional<byte[]> checkpoint) {}
 
     @Override
     public ByteBuffer apply(Entry entry) {
-      used.removeIf(file -> (file + entry.index()) % 3 == 0);
-      used.add(entry.index());
-      present.add(entry.index());
+      referencedFiles.removeIf(file -> (file + entry.index()) % 3 == 0);
+      referencedFiles.add(entry.index());
+      existingFiles.add(entry.index());
       return ByteBuffer.allocate(0);
     }
 
     @Override
     public Capture capture() {
       List<PinnedFile> files =
-          used.stream().map(file -> new PinnedFile(Path.of("files", "" + file), 1)).toList();
-      Set<Long> unused = new HashSet<>(present);
-      unused.removeAll(used);
+          referencedFiles.stream()
+              .map(file -> new PinnedFile(Path.of("files", "" + file), 1))
+              .toList();
+      Set<Long> obsoleteFiles = new HashSet<>(existingFiles);
+      obsoleteFiles.removeAll(referencedFiles);
       return new Capture() {
         @Override
         public void force() {}
@@ -80,15 +85,16 @@ class ReplicaCheckpointsTest {
         }
 
         @Override
-        public void durable() {
-          present.removeAll(unused);
+        public void releaseObsoleteFiles() {
+          existingFiles.removeAll(obsoleteFiles);
         }
       };
     }
 
-    boolean hasAllOf(Checkpoint checkpoint) {
+    boolean hasAllFilesOf(Checkpoint checkpoint) {
       return checkpoint.files().stream()
-          .allMatch(file -> present.contains(Long.valueOf(file.path().getFileName().toString())));
+          .allMatch(
+              file -> existingFiles.contains(Long.valueOf(file.path().getFileName().toString())));
     }
 
     @Override
@@ -101,13 +107,13 @@ class ReplicaCheckpointsTest {
   }
 
   @BeforeEach
-  void aReplicaWithoutAnyEntry() throws Exception {
-    checkpoints = checkpointsOn(new SystemDisk());
-    engine.commitsOfOthers.put(2, Long.MAX_VALUE);
+  void createEmptyReplica() throws Exception {
+    checkpoints = createCheckpoints(new SystemDisk());
+    ratis.peerCommitIndexes.put(2, Long.MAX_VALUE);
   }
 
-  private ReplicaCheckpoints checkpointsOn(Disk disk) throws Exception {
-    replica = engine.replica(directory, state, (_, _, _) -> {});
+  private ReplicaCheckpoints createCheckpoints(Disk disk) throws Exception {
+    replica = ratis.createReplica(directory, state, (_, _, _) -> {});
     ReplicaFiles files = new ReplicaFiles(directory, spec);
     disk.createDirectories(files.journal());
     CheckpointStore store = new CheckpointStore(disk, files.checkpoints(), spec.id());
@@ -118,29 +124,29 @@ class ReplicaCheckpointsTest {
             network,
             disk,
             InstantSource.system(),
-            TestCluster.rareCheckpoints(),
+            TestCluster.withManualCheckpoints(),
             true);
     return new ReplicaCheckpoints(replica, store, config, files.journal());
   }
 
   private void apply(int count) throws Exception {
     for (int i = 0; i < count; i++) {
-      engine.append(1);
-      engine.committed = engine.journal.lastKey();
-      engine.apply(engine.committed).get();
+      ratis.append(1);
+      ratis.commitIndex = ratis.journal.lastKey();
+      ratis.apply(ratis.commitIndex).get();
     }
   }
 
-  /** Every checkpoint file that a start may use. */
-  private List<Checkpoint> wholeOnDisk() throws IOException {
-    List<Checkpoint> whole = new ArrayList<>();
+  /** Reads all intact checkpoint files, any of which recovery may use. */
+  private List<Checkpoint> intactCheckpoints() throws IOException {
+    List<Checkpoint> intact = new ArrayList<>();
     for (Path path : new SystemDisk().list(new ReplicaFiles(directory, spec).checkpoints())) {
-      Checkpoint.parse(spec.id(), Files.readAllBytes(path)).ifPresent(whole::add);
+      Checkpoint.parse(spec.id(), Files.readAllBytes(path)).ifPresent(intact::add);
     }
-    return whole;
+    return intact;
   }
 
-  private void damageNewest() throws IOException {
+  private void corruptNewestCheckpoint() throws IOException {
     Path newest = new SystemDisk().list(new ReplicaFiles(directory, spec).checkpoints()).getLast();
     byte[] bytes = Files.readAllBytes(newest);
     bytes[20] ^= 1;
@@ -148,94 +154,97 @@ class ReplicaCheckpointsTest {
   }
 
   @Test
-  void aSecondCheckpointKeepsWhatTheFirstNeeds() throws Exception {
+  void secondCheckpointRetainsFilesAndEntriesNeededByFirst() throws Exception {
     apply(10);
     checkpoints.take();
     apply(10);
     checkpoints.take();
 
-    assertThat(wholeOnDisk()).extracting(Checkpoint::index).containsExactly(9L, 19L);
-    assertThat(wholeOnDisk()).allMatch(state::hasAllOf);
-    assertThat(engine.journal.firstKey()).isEqualTo(9);
+    assertThat(intactCheckpoints()).extracting(Checkpoint::index).containsExactly(9L, 19L);
+    assertThat(intactCheckpoints()).allMatch(state::hasAllFilesOf);
+    assertThat(ratis.journal.firstKey()).isEqualTo(9);
   }
 
-  /** Otherwise, a process that is killed every few seconds replays more at each start. */
+  /**
+   * Otherwise, a process that is killed every few seconds would replay more entries at each
+   * restart.
+   */
   @Test
-  void aLongReplayEndsWithACheckpoint() throws Exception {
+  void longReplayTriggersCheckpoint() throws Exception {
     replica.onLeaderContact(1_199);
     apply(1_100);
     checkpoints.takeIfDue();
-    assertThat(wholeOnDisk()).as("in the middle of the replay").isEmpty();
+    assertThat(intactCheckpoints()).as("in the middle of the replay").isEmpty();
 
     apply(100);
     checkpoints.takeIfDue();
     apply(1_100);
     checkpoints.takeIfDue();
 
-    assertThat(wholeOnDisk()).extracting(Checkpoint::index).containsExactly(1_199L);
+    assertThat(intactCheckpoints()).extracting(Checkpoint::index).containsExactly(1_199L);
   }
 
   @Test
-  void aShortReplayCostsNoCheckpoint() throws Exception {
+  void shortReplayDoesNotTriggerCheckpoint() throws Exception {
     replica.onLeaderContact(9);
     apply(10);
 
     checkpoints.takeIfDue();
 
-    assertThat(wholeOnDisk()).isEmpty();
+    assertThat(intactCheckpoints()).isEmpty();
   }
 
   @Test
-  void aMemberThatWasNeverHeardOfKeepsTheWholeJournal() throws Exception {
-    engine.commitsOfOthers.clear();
+  void journalIsNotPurgedWhileMemberCommitIndexIsUnknown() throws Exception {
+    ratis.peerCommitIndexes.clear();
 
     for (int i = 0; i < 4; i++) {
       apply(10);
       checkpoints.take();
     }
 
-    assertThat(engine.journal.firstKey()).isZero();
+    assertThat(ratis.journal.firstKey()).isZero();
   }
 
-  /** The engine purges journal files on a thread of its own. */
+  /** Ratis purges journal segments on a separate thread. */
   @Test
-  void aJournalFileMayGoWhileItsSizeIsAsked() throws Exception {
+  void checkpointToleratesSegmentPurgedWhileReadingItsSize() throws Exception {
     Path journal = new ReplicaFiles(directory, spec).journal();
-    Path purged = journal.resolve("log_0-3");
+    Path purgedSegment = journal.resolve("log_0-3");
     checkpoints =
-        checkpointsOn(
+        createCheckpoints(
             HookedDisk.before(
                 (operation, path) -> {
-                  if (operation.equals("sizeBytes") && path.equals(purged)) {
-                    Files.delete(purged);
+                  if (operation.equals("sizeBytes") && path.equals(purgedSegment)) {
+                    Files.delete(purgedSegment);
                   }
                 }));
-    Files.writeString(purged, "entries");
+    Files.writeString(purgedSegment, "entries");
     apply(10);
 
     checkpoints.take();
 
-    assertThat(purged).doesNotExist();
-    assertThat(wholeOnDisk()).hasSize(1);
+    assertThat(purgedSegment).doesNotExist();
+    assertThat(intactCheckpoints()).hasSize(1);
   }
 
   @Test
-  void aPinnedCheckpointThatIsDamagedIsReplacedByTwoWholeOnes() throws Exception {
+  void pinningCorruptCheckpointReplacesItWithTwoIntactOnes() throws Exception {
     apply(10);
     checkpoints.take();
     apply(10);
     checkpoints.take();
-    damageNewest();
+    corruptNewestCheckpoint();
 
     Checkpoint pinned = checkpoints.pin();
 
     assertThat(pinned.index()).isEqualTo(19);
-    assertThat(wholeOnDisk()).hasSize(2).allMatch(state::hasAllOf);
+    assertThat(intactCheckpoints()).hasSize(2).allMatch(state::hasAllFilesOf);
   }
 
-  /** Rebuilds pin checkpoints while others are taken. The same one may be pinned twice. */
+  /** Rebuilds pin checkpoints while new ones are taken. The same checkpoint may be pinned twice. */
   @Test
-  void whateverAStartOrARebuildMayUseIsThereInFull() throws Exception {
+  void retainedAndPinnedCheckpointsKeepTheirFilesAndEntries() throws Exception {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     Random random = new Random(seed);
     List<Checkpoint> pinned = new ArrayList<>();
@@ -246,10 +255,10 @@ class ReplicaCheckpointsTest {
         case 1 -> {
           checkpoints.take();
           if (random.nextInt(3) == 0) {
-            damageNewest();
+            corruptNewestCheckpoint();
           }
           pinned.add(checkpoints.pin());
-          assertThat(wholeOnDisk()).as("seed=%d step=%d", seed, step).isNotEmpty();
+          assertThat(intactCheckpoints()).as("seed=%d step=%d", seed, step).isNotEmpty();
         }
         case 2 -> {
           if (!pinned.isEmpty()) {
@@ -259,26 +268,26 @@ class ReplicaCheckpointsTest {
         default -> apply(1 + random.nextInt(3));
       }
 
-      List<Checkpoint> usable = wholeOnDisk();
+      List<Checkpoint> usable = intactCheckpoints();
       usable.addAll(pinned);
-      long first = engine.journal.firstKey();
+      long firstIndex = ratis.journal.firstKey();
       assertThat(usable)
-          .as("seed=%d step=%d journal=%d", seed, step, first)
-          .allMatch(state::hasAllOf)
-          .allMatch(each -> first <= each.index() + 1);
+          .as("seed=%d step=%d journal=%d", seed, step, firstIndex)
+          .allMatch(state::hasAllFilesOf)
+          .allMatch(checkpoint -> firstIndex <= checkpoint.index() + 1);
     }
-    for (Checkpoint each : pinned) {
-      checkpoints.unpin(each);
+    for (Checkpoint checkpoint : pinned) {
+      checkpoints.unpin(checkpoint);
     }
     apply(1);
     checkpoints.take();
     apply(1);
     checkpoints.take();
 
-    assertThat(wholeOnDisk()).hasSize(2);
-    assertThat(engine.journal).as("seed=%d", seed).hasSizeLessThan(5);
-    assertThat(state.present)
+    assertThat(intactCheckpoints()).hasSize(2);
+    assertThat(ratis.journal).as("seed=%d", seed).hasSizeLessThan(5);
+    assertThat(state.existingFiles)
         .as("seed=%d", seed)
-        .hasSizeLessThan(engine.journal.lastKey().intValue());
+        .hasSizeLessThan(ratis.journal.lastKey().intValue());
   }
 }

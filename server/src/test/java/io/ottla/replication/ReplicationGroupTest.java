@@ -11,13 +11,13 @@ class ReplicationGroupTest {
   @TempDir Path directory;
 
   @Test
-  void everyReplicaAppliesWhatWasSubmittedOnce() throws Exception {
+  void everyReplicaAppliesEachEntryExactlyOnce() throws Exception {
     try (TestCluster cluster =
         new TestCluster(directory, 3, 1, ReplicationSettings.forTests()).startAll()) {
       for (int i = 0; i < 200; i++) {
         cluster.submitUntilApplied(1, "entry-" + i);
       }
-      cluster.awaitEqual(1);
+      cluster.awaitConvergence(1);
       for (int id = 1; id <= 3; id++) {
         assertThat(cluster.state(id, 1).payloads()).hasSize(200).startsWith("entry-0");
       }

@@ -8,7 +8,7 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.replication.transport.RaftBrokerConfig;
@@ -34,17 +34,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
 
-/** Three (or fewer) brokers in one directory, each with a {@link RegisterState} per group. */
+/**
+ * An in-process cluster of up to three brokers under one directory. Each replica runs a {@link
+ * RegisterState}.
+ */
 public final class TestCluster implements AutoCloseable {
   public final ClusterNetwork network;
   public final Map<Integer, RaftBroker> brokers = new ConcurrentSkipListMap<>();
   final List<String> failures = new CopyOnWriteArrayList<>();
   volatile Runnable beforeNewState = () -> {};
 
-  /** Done by each replica that is started from now on, before each of its entries. */
+  /** Hook that runs before each entry is applied. Affects only replicas started after it is set. */
   volatile Runnable beforeApply = () -> {};
 
-  private final AtomicInteger statesMade = new AtomicInteger();
+  private final AtomicInteger createdStateCount = new AtomicInteger();
   private final Map<String, RegisterState> states = new ConcurrentHashMap<>();
   private final Path directory;
   private final ReplicationSettings settings;
@@ -56,63 +59,63 @@ public final class TestCluster implements AutoCloseable {
     this.directory = directory;
     this.brokerCount = brokerCount;
     this.settings = settings;
-    List<Integer> all = new ArrayList<>();
+    List<Integer> memberIds = new ArrayList<>();
     for (int id = 1; id <= brokerCount; id++) {
-      all.add(id);
+      memberIds.add(id);
     }
     List<GroupSpec> specs = new ArrayList<>();
     for (int group = 1; group <= dataGroups; group++) {
-      specs.add(new GroupSpec(group, UUID.randomUUID(), all, (group - 1) % brokerCount + 1));
+      specs.add(new GroupSpec(group, UUID.randomUUID(), memberIds, (group - 1) % brokerCount + 1));
     }
     network = new ClusterNetwork(UUID.randomUUID(), specs, new IdleTracker());
   }
 
-  /** As for tests, but a checkpoint is taken when it is asked for. */
-  static ReplicationSettings rareCheckpoints() {
-    ReplicationSettings tests = ReplicationSettings.forTests();
+  /** Returns the test settings with checkpoint size and time limits that tests do not reach. */
+  static ReplicationSettings withManualCheckpoints() {
+    ReplicationSettings defaults = ReplicationSettings.forTests();
     return new ReplicationSettings(
-        tests.electionTimeoutMin(),
-        tests.electionTimeoutMax(),
-        tests.firstElectionTimeoutMin(),
-        tests.firstElectionTimeoutMax(),
-        tests.journalSegmentBytes(),
-        tests.journalPreallocateBytes(),
+        defaults.electionTimeoutMin(),
+        defaults.electionTimeoutMax(),
+        defaults.firstElectionTimeoutMin(),
+        defaults.firstElectionTimeoutMax(),
+        defaults.journalSegmentBytes(),
+        defaults.journalPreallocateBytes(),
         1024 * 1024 * 1024,
         Duration.ofHours(1),
-        tests.keepForLaggingBytes(),
-        tests.keepForLaggingEntries(),
-        tests.stalledAfter(),
-        tests.balanceEvery());
+        defaults.lagRetentionBytes(),
+        defaults.lagRetentionEntries(),
+        defaults.stallTimeout(),
+        defaults.leaderBalanceInterval());
   }
 
-  /** As for tests, but who hears from no leader waits for so long before it stands. */
-  public static ReplicationSettings patient(Duration electionTimeout) {
-    ReplicationSettings tests = ReplicationSettings.forTests();
-    return withTimes(electionTimeout, electionTimeout.multipliedBy(2), tests.stalledAfter());
+  /** Returns the test settings with an election timeout of one to two times the given duration. */
+  public static ReplicationSettings withElectionTimeout(Duration electionTimeout) {
+    ReplicationSettings defaults = ReplicationSettings.forTests();
+    return withTimeouts(electionTimeout, electionTimeout.multipliedBy(2), defaults.stallTimeout());
   }
 
-  /** As for tests, but so long may something stand still. */
-  public static ReplicationSettings stalledAfter(Duration stalledAfter) {
-    ReplicationSettings tests = ReplicationSettings.forTests();
-    return withTimes(tests.electionTimeoutMin(), tests.electionTimeoutMax(), stalledAfter);
+  /** Returns the test settings with the given timeout for detecting stalled work. */
+  public static ReplicationSettings withStallTimeout(Duration stallTimeout) {
+    ReplicationSettings defaults = ReplicationSettings.forTests();
+    return withTimeouts(defaults.electionTimeoutMin(), defaults.electionTimeoutMax(), stallTimeout);
   }
 
-  public static ReplicationSettings withTimes(
-      Duration electionTimeoutMin, Duration electionTimeoutMax, Duration stalledAfter) {
-    ReplicationSettings tests = ReplicationSettings.forTests();
+  public static ReplicationSettings withTimeouts(
+      Duration electionTimeoutMin, Duration electionTimeoutMax, Duration stallTimeout) {
+    ReplicationSettings defaults = ReplicationSettings.forTests();
     return new ReplicationSettings(
         electionTimeoutMin,
         electionTimeoutMax,
-        tests.firstElectionTimeoutMin(),
-        tests.firstElectionTimeoutMax(),
-        tests.journalSegmentBytes(),
-        tests.journalPreallocateBytes(),
-        tests.checkpointEveryBytes(),
-        tests.checkpointEvery(),
-        tests.keepForLaggingBytes(),
-        tests.keepForLaggingEntries(),
-        stalledAfter,
-        tests.balanceEvery());
+        defaults.firstElectionTimeoutMin(),
+        defaults.firstElectionTimeoutMax(),
+        defaults.journalSegmentBytes(),
+        defaults.journalPreallocateBytes(),
+        defaults.checkpointIntervalBytes(),
+        defaults.checkpointInterval(),
+        defaults.lagRetentionBytes(),
+        defaults.lagRetentionEntries(),
+        stallTimeout,
+        defaults.leaderBalanceInterval());
   }
 
   public TestCluster startAll() throws IOException {
@@ -122,19 +125,22 @@ public final class TestCluster implements AutoCloseable {
     return this;
   }
 
-  /** Starts known brokers side by side, as a cluster does; in this order, as far as that goes. */
-  void startTogether(List<Integer> ids) throws Exception {
-    network.expectStarts(ids);
-    try (ExecutorService each = Executors.newVirtualThreadPerTaskExecutor()) {
+  /**
+   * Restarts existing members concurrently, as a real cluster does. The starts are submitted in the
+   * given order, but may overtake each other.
+   */
+  void startConcurrently(List<Integer> ids) throws Exception {
+    network.expectStartups(ids);
+    try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
       List<Future<?>> starts = new ArrayList<>();
       for (int id : ids) {
         starts.add(
-            each.submit(
+            executor.submit(
                 () -> {
                   try {
                     return start(id, true);
                   } finally {
-                    network.startEnded(id);
+                    network.onStartupFinished(id);
                   }
                 }));
       }
@@ -144,20 +150,26 @@ public final class TestCluster implements AutoCloseable {
     }
   }
 
-  public RaftBroker start(int id, boolean known) throws IOException {
+  public RaftBroker start(int id, boolean existingMember) throws IOException {
     RaftBroker broker =
         RaftBroker.start(
             new RaftBrokerConfig(
-                id, brokerDirectory(id), network, disk, InstantSource.system(), settings, known),
+                id,
+                brokerDirectory(id),
+                network,
+                disk,
+                InstantSource.system(),
+                settings,
+                existingMember),
             group -> newState(id, group),
-            (failed, reason, cause) -> failures.add(failed + ": " + reason + ": " + cause));
+            (brokerId, reason, cause) -> failures.add(brokerId + ": " + reason + ": " + cause));
     brokers.put(id, broker);
     return broker;
   }
 
   private RegisterState newState(int id, int group) {
     beforeNewState.run();
-    statesMade.incrementAndGet();
+    createdStateCount.incrementAndGet();
     RegisterState state = new RegisterState(disk, brokerDirectory(id), group);
     state.beforeApply = beforeApply;
     states.put(id + "/" + group, state);
@@ -172,21 +184,23 @@ public final class TestCluster implements AutoCloseable {
     return states.get(id + "/" + group);
   }
 
-  /** One for each start of a replica, and one for each rebuild. */
-  int statesMade() {
-    return statesMade.get();
+  /**
+   * Returns the number of state machines created so far: one per replica start and one per rebuild.
+   */
+  int createdStateCount() {
+    return createdStateCount.get();
   }
 
   public void crash(int id) {
     brokers.remove(id).crash();
   }
 
-  /** The power goes. */
+  /** Crashes all brokers concurrently. */
   void crashAll() {
-    List<RaftBroker> all = List.copyOf(brokers.values());
+    List<RaftBroker> runningBrokers = List.copyOf(brokers.values());
     brokers.clear();
-    try (ExecutorService each = Executors.newVirtualThreadPerTaskExecutor()) {
-      all.forEach(broker -> each.execute(broker::crash));
+    try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
+      runningBrokers.forEach(broker -> executor.execute(broker::crash));
     }
   }
 
@@ -203,8 +217,9 @@ public final class TestCluster implements AutoCloseable {
   }
 
   /**
-   * Waits until the preferred broker leads: from then on nothing moves the leadership. And until
-   * each replica has entries: a candidate takes no vote from one without.
+   * Waits until the preferred broker is the leader, after which leadership is stable. Also waits
+   * until every replica has entries, because a candidate ignores votes from replicas with an empty
+   * journal.
    */
   public Leadership awaitPreferredLeader(int group) {
     Awaitility.await()
@@ -218,16 +233,16 @@ public final class TestCluster implements AutoCloseable {
         .pollInterval(Duration.ofMillis(2))
         .until(
             () -> network.group(group).leadership(),
-            now -> now.filter(leader -> leader.brokerId() == preferred).isPresent())
+            leadership -> leadership.filter(leader -> leader.brokerId() == preferred).isPresent())
         .orElseThrow();
   }
 
-  /** Tries once, under whoever leads. */
-  public RoundOutcome submit(int group, String payload) throws Exception {
+  /** Submits a payload to the current leader and waits for the outcome. Does not retry. */
+  public ProposalOutcome submit(int group, String payload) throws Exception {
     return submit(group, awaitLeader(group).term(), payload);
   }
 
-  private RoundOutcome submit(int group, long term, String payload) throws Exception {
+  private ProposalOutcome submit(int group, long term, String payload) throws Exception {
     return network
         .group(group)
         .submit(term, ByteBuffer.wrap(payload.getBytes(StandardCharsets.UTF_8)))
@@ -235,53 +250,60 @@ public final class TestCluster implements AutoCloseable {
   }
 
   /**
-   * Tries until it is certainly applied, once. After an unknown outcome the next ready leader
-   * tells: it has applied all that older terms left, and what it has not will never be.
+   * Submits a payload and retries until it has been applied exactly once.
+   *
+   * <p>An unknown outcome is resolved by checking the next ready leader. That leader has applied
+   * all surviving entries of earlier terms, so a payload that it lacks can never be committed.
    */
   public void submitUntilApplied(int group, String payload) throws Exception {
-    long giveUp = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (System.nanoTime() < giveUp) {
+    long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
+    while (System.nanoTime() < deadlineNanos) {
       long term = awaitLeader(group).term();
       switch (submit(group, term, payload)) {
-        case RoundOutcome.Applied applied -> {
+        case ProposalOutcome.Applied applied -> {
           return;
         }
-        case RoundOutcome.NotAppended refused -> awaitLeader(group);
-        case RoundOutcome.Unknown unknown -> {
-          Leadership next = awaitLeader(group, term);
-          if (state(next.brokerId(), group).payloads().contains(payload)) {
+        case ProposalOutcome.NotAppended notAppended -> awaitLeader(group);
+        case ProposalOutcome.Unknown unknown -> {
+          Leadership nextLeader = awaitLeader(group, term);
+          if (state(nextLeader.brokerId(), group).payloads().contains(payload)) {
             return;
           }
         }
       }
     }
-    throw new AssertionError("not applied in time: " + payload);
+    throw new AssertionError("timed out waiting for payload to be applied: " + payload);
   }
 
-  /** Waits for a ready leader of a later term. */
+  /** Waits for a ready leader in a term greater than {@code afterTerm}. */
   private Leadership awaitLeader(int group, long afterTerm) {
-    ReplicationGroup led = network.group(group);
+    ReplicationGroup replicationGroup = network.group(group);
     Awaitility.await()
         .pollInterval(Duration.ofMillis(5))
         .atMost(Duration.ofSeconds(20))
-        .until(() -> led.leadership().filter(leader -> leader.term() > afterTerm).isPresent());
-    return led.leadership().orElseThrow();
+        .until(
+            () ->
+                replicationGroup
+                    .leadership()
+                    .filter(leader -> leader.term() > afterTerm)
+                    .isPresent());
+    return replicationGroup.leadership().orElseThrow();
   }
 
-  /** Waits until every running replica has applied as much as the leader. */
-  public void awaitEqual(int group) {
+  /** Waits until the replicas on all started brokers are running and have identical state. */
+  public void awaitConvergence(int group) {
     Awaitility.await()
         .pollInterval(Duration.ofMillis(10))
         .atMost(Duration.ofSeconds(15))
         .untilAsserted(
             () -> {
-              List<Long> sums = new ArrayList<>();
+              List<Long> checksums = new ArrayList<>();
               for (int id : brokers.keySet()) {
-                sums.add(
+                checksums.add(
                     brokers.get(id).status(group).running() ? state(id, group).checksum() : -1);
               }
-              assertThat(sums).as("failures %s", failures).doesNotContain(-1L);
-              assertThat(Set.copyOf(sums)).hasSize(1);
+              assertThat(checksums).as("failures %s", failures).doesNotContain(-1L);
+              assertThat(Set.copyOf(checksums)).hasSize(1);
             });
   }
 

@@ -3,7 +3,7 @@ package io.ottla.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.concurrent.IdleTracker;
-import io.ottla.replication.Watchdog.WatchedWork;
+import io.ottla.replication.Watchdog.MonitoredTask;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationSettings;
 import java.nio.ByteBuffer;
@@ -22,64 +22,66 @@ class WatchdogTest {
   @TempDir Path directory;
 
   private OptionalLong step = OptionalLong.empty();
-  private final List<Integer> told = new ArrayList<>();
+  private final List<Integer> stallReports = new ArrayList<>();
 
-  private Watchdog watchdog() {
-    WatchedWork work = new WatchedWork("key", "work", () -> step, Watchdog.LOOKS, told::add);
+  private Watchdog newWatchdog() {
+    MonitoredTask work =
+        new MonitoredTask(
+            "key", "work", () -> step, Watchdog.CHECKS_PER_TIMEOUT, stallReports::add);
     return new Watchdog(
         1, Duration.ofHours(1), IdleTracker.ALWAYS_ACTIVE, () -> List.of(work), () -> {});
   }
 
-  private static void look(Watchdog watchdog, int times) {
-    for (int i = 0; i < times; i++) {
-      watchdog.look();
+  private static void runChecks(Watchdog watchdog, int count) {
+    for (int i = 0; i < count; i++) {
+      watchdog.checkAll();
     }
   }
 
   @Test
-  void whatGoesOnOrHasNothingToDoIsNeverStalled() {
-    Watchdog watchdog = watchdog();
-    look(watchdog, 100);
+  void idleOrProgressingWorkIsNotReportedAsStalled() {
+    Watchdog watchdog = newWatchdog();
+    runChecks(watchdog, 100);
     for (int i = 0; i < 100; i++) {
       step = OptionalLong.of(i);
-      look(watchdog, 15);
+      runChecks(watchdog, 15);
     }
 
-    assertThat(told).isEmpty();
+    assertThat(stallReports).isEmpty();
   }
 
   @Test
-  void whatIsAtOneStepForTwentyLooksIsStalledUntilItGoesOn() {
-    Watchdog watchdog = watchdog();
+  void workStuckForTwentyChecksIsReportedUntilItProgresses() {
+    Watchdog watchdog = newWatchdog();
     step = OptionalLong.of(7);
-    look(watchdog, 20);
-    assertThat(told).isEmpty();
+    runChecks(watchdog, 20);
+    assertThat(stallReports).isEmpty();
 
-    look(watchdog, 21);
+    runChecks(watchdog, 21);
 
-    assertThat(told).hasSize(21).startsWith(1).endsWith(1, 2);
+    assertThat(stallReports).hasSize(21).startsWith(1).endsWith(1, 2);
     step = OptionalLong.empty();
-    look(watchdog, 2);
-    assertThat(told).hasSize(22).endsWith(0);
+    runChecks(watchdog, 2);
+    assertThat(stallReports).hasSize(22).endsWith(0);
   }
 
-  private TestCluster cluster() throws Exception {
-    ReplicationSettings settings = TestCluster.stalledAfter(Duration.ofSeconds(2));
+  private TestCluster startCluster() throws Exception {
+    ReplicationSettings settings = TestCluster.withStallTimeout(Duration.ofSeconds(2));
     TestCluster cluster = new TestCluster(directory, 3, 1, settings).startAll();
     cluster.submitUntilApplied(1, "first");
-    cluster.awaitEqual(1);
+    cluster.awaitConvergence(1);
     return cluster;
   }
 
   @Test
-  void aLeaderWhoseApplyHangsLosesItsLeadershipAndTheOthersGoOn() throws Exception {
-    CountDownLatch hanging = new CountDownLatch(1);
-    try (TestCluster cluster = cluster()) {
+  void groupFailsOverWhenLeaderHangsInApply() throws Exception {
+    CountDownLatch resume = new CountDownLatch(1);
+    try (TestCluster cluster = startCluster()) {
       Awaitility.await().until(() -> cluster.awaitLeader(1).brokerId() == 1);
       int leader = 1;
       RegisterState state = cluster.state(leader, 1);
-      state.beforeApply = () -> await(hanging);
-      var hung =
+      state.beforeApply = () -> await(resume);
+      var blockedProposal =
           cluster.network.group(1).submit(cluster.awaitLeader(1).term(), ByteBuffer.allocate(4));
 
       Awaitility.await()
@@ -90,39 +92,39 @@ class WatchdogTest {
                       .network
                       .group(1)
                       .leadership()
-                      .filter(l -> l.brokerId() != leader)
+                      .filter(current -> current.brokerId() != leader)
                       .isPresent());
       cluster.submitUntilApplied(1, "others");
 
-      assertThat(hung.get(20, TimeUnit.SECONDS))
+      assertThat(blockedProposal.get(20, TimeUnit.SECONDS))
           .isInstanceOfAny(
-              ReplicationGroup.RoundOutcome.Unknown.class,
-              ReplicationGroup.RoundOutcome.Applied.class);
-      hanging.countDown();
+              ReplicationGroup.ProposalOutcome.Unknown.class,
+              ReplicationGroup.ProposalOutcome.Applied.class);
+      resume.countDown();
     } finally {
-      hanging.countDown();
+      resume.countDown();
     }
   }
 
   @Test
-  void aCheckpointThatHangsIsToldAndNothingElseEnds() throws Exception {
-    CountDownLatch hanging = new CountDownLatch(1);
-    try (TestCluster cluster = cluster()) {
+  void hangingCheckpointIsReportedWithoutFailingBroker() throws Exception {
+    CountDownLatch resume = new CountDownLatch(1);
+    try (TestCluster cluster = startCluster()) {
       int follower = cluster.awaitLeader(1).brokerId() % 3 + 1;
-      cluster.state(follower, 1).beforeForce = () -> await(hanging);
+      cluster.state(follower, 1).beforeFsync = () -> await(resume);
       cluster.submitUntilApplied(1, "then");
 
       Awaitility.await()
           .atMost(Duration.ofSeconds(20))
           .until(() -> cluster.brokers.get(follower).status(1).stalled().contains("checkpoint"));
       cluster.submitUntilApplied(1, "meanwhile");
-      hanging.countDown();
+      resume.countDown();
 
       Awaitility.await().until(() -> cluster.brokers.get(follower).status(1).stalled().isEmpty());
-      cluster.awaitEqual(1);
+      cluster.awaitConvergence(1);
       assertThat(cluster.failures).isEmpty();
     } finally {
-      hanging.countDown();
+      resume.countDown();
     }
   }
 

@@ -6,7 +6,7 @@ import io.ottla.platform.concurrent.Loop;
 import io.ottla.platform.metrics.Histogram;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.CommandResult.Reason;
 import io.ottla.state.partition.DataCommand;
@@ -209,14 +209,14 @@ public final class Accumulator implements AutoCloseable {
    * Submits commands in this term or not at all, and waits as {@link #submitAndAwait} does. If they
    * are applied, the result is the list of their outcomes.
    */
-  public RoundOutcome submitInTerm(long term, List<DataCommand> commands) {
+  public ProposalOutcome submitInTerm(long term, List<DataCommand> commands) {
     PendingControl pending = new PendingControl(commands, OptionalLong.of(term));
     queue.add(List.of(pending));
     return switch (pending.await(CONTROL_PATIENCE, deadlines, () -> withdraw(pending))) {
-      case CommandResult.Unknown(String detail) -> new RoundOutcome.Unknown(detail);
+      case CommandResult.Unknown(String detail) -> new ProposalOutcome.Unknown(detail);
       case CommandResult.NotAppended(_, String detail) when pending.each().isEmpty() ->
-          new RoundOutcome.NotAppended(detail);
-      default -> new RoundOutcome.Applied(-1, pending.each());
+          new ProposalOutcome.NotAppended(detail);
+      default -> new ProposalOutcome.Applied(-1, pending.each());
     };
   }
 
@@ -325,7 +325,7 @@ public final class Accumulator implements AutoCloseable {
     rounds.bytes().add(payload.remaining());
     submitted[0] = true;
     long startNanos = System.nanoTime();
-    RoundOutcome outcome = await(new RoundUnderWay(term, group.submit(term, payload)));
+    ProposalOutcome outcome = await(new RoundUnderWay(term, group.submit(term, payload)));
     rounds.commitNanos().addSince(startNanos);
     settle(owed, outcome);
   }
@@ -354,7 +354,7 @@ public final class Accumulator implements AutoCloseable {
    * queue behind it. The wait is cut short when a newer leader is ready or the accumulator is
    * closed.
    */
-  private RoundOutcome await(RoundUnderWay round) {
+  private ProposalOutcome await(RoundUnderWay round) {
     underWay = round;
     // Checks for events that happened before other threads could see the round.
     if (queue.isClosed()) {
@@ -376,16 +376,17 @@ public final class Accumulator implements AutoCloseable {
     return group.leadership().filter(now -> now.term() > term).isPresent();
   }
 
-  private static void settle(ArrayDeque<PendingItem> owed, RoundOutcome outcome) {
+  private static void settle(ArrayDeque<PendingItem> owed, ProposalOutcome outcome) {
     switch (outcome) {
-      case RoundOutcome.Applied applied -> {
+      case ProposalOutcome.Applied applied -> {
         @SuppressWarnings("unchecked") // a data group's state is a DataGroupStateMachine
         var results = (List<CommandResult>) applied.result();
         settleAll(owed, item -> item.applied(results));
       }
-      case RoundOutcome.NotAppended notAppended ->
+      case ProposalOutcome.NotAppended notAppended ->
           settleAll(owed, item -> item.notAppended(Reason.NO_LEADER, notAppended.reason()));
-      case RoundOutcome.Unknown unknown -> settleAll(owed, item -> item.unknown(unknown.reason()));
+      case ProposalOutcome.Unknown unknown ->
+          settleAll(owed, item -> item.unknown(unknown.reason()));
     }
   }
 
@@ -410,7 +411,7 @@ public final class Accumulator implements AutoCloseable {
   static final class RoundUnderWay {
 
     private final long term;
-    private final CompletableFuture<RoundOutcome> outcome;
+    private final CompletableFuture<ProposalOutcome> outcome;
 
     /**
      * Creates a round that was submitted.
@@ -418,7 +419,7 @@ public final class Accumulator implements AutoCloseable {
      * @param term the term of the leader that the round was submitted to
      * @param outcome the outcome, which is never an exception; this future is not modified
      */
-    RoundUnderWay(long term, CompletableFuture<RoundOutcome> outcome) {
+    RoundUnderWay(long term, CompletableFuture<ProposalOutcome> outcome) {
       this.term = term;
       this.outcome = outcome.copy();
     }
@@ -431,7 +432,7 @@ public final class Accumulator implements AutoCloseable {
     void giveUpAfter(Duration patience) {
       var _ =
           outcome.completeOnTimeout(
-              new RoundOutcome.Unknown("its leader never said what became of it"),
+              new ProposalOutcome.Unknown("its leader never said what became of it"),
               patience.toNanos(),
               TimeUnit.NANOSECONDS);
     }
@@ -439,7 +440,7 @@ public final class Accumulator implements AutoCloseable {
     /**
      * Waits for the outcome. An interrupt does not end the wait, since the callers need an outcome.
      */
-    RoundOutcome await() {
+    ProposalOutcome await() {
       while (true) {
         try {
           return outcome.get();

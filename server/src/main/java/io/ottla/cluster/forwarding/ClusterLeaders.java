@@ -69,12 +69,12 @@ public final class ClusterLeaders implements AutoCloseable {
 
   /** Adds the next group of the network. One thread at a time. */
   public void add(GroupSpec spec) {
-    var local = network.ledGroup(spec.number());
+    var local = network.localGroup(spec.number());
     var group =
         new ForwardingReplicationGroup(
             local,
             (sinceNanos, timeout) ->
-                LocalReplicationGroup.proveLeaders(List.of(local), sinceNanos, timeout),
+                LocalReplicationGroup.confirmLeaders(List.of(local), sinceNanos, timeout),
             transport,
             "leader/" + spec.id());
     groups.add(group);

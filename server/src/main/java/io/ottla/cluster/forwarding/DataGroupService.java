@@ -6,7 +6,7 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.forwarding.PartitionChangeTracker.PartitionChanges;
 import io.ottla.cluster.forwarding.PartitionChangeTracker.PartitionChangesRequest;
 import io.ottla.cluster.forwarding.PartitionReadRequest.ReadResponse;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.DataCommand;
 import io.ottla.state.partition.DataEntryCodec;
@@ -45,7 +45,7 @@ final class DataGroupService extends LeaderService {
    * one.
    */
   @Override
-  RoundOutcome takeRound(long term, ByteBuffer payload) throws IOException {
+  ProposalOutcome takeRound(long term, ByteBuffer payload) throws IOException {
     DataGroup dataGroup = cluster.dataGroup(group.number());
     List<DataCommand> admitted = new ArrayList<>();
     List<Optional<CommandResult>> refusals = new ArrayList<>();
@@ -58,10 +58,10 @@ final class DataGroupService extends LeaderService {
         admitted.add(command);
       }
     }
-    RoundOutcome outcome = dataGroup.accumulator().submitInTerm(term, admitted);
-    if (outcome instanceof RoundOutcome.Applied(long index, List<?> results)) {
+    ProposalOutcome outcome = dataGroup.accumulator().submitInTerm(term, admitted);
+    if (outcome instanceof ProposalOutcome.Applied(long index, List<?> results)) {
       Iterator<?> applied = results.iterator();
-      return new RoundOutcome.Applied(
+      return new ProposalOutcome.Applied(
           index,
           refusals.stream()
               .map(refusal -> refusal.orElseGet(() -> (CommandResult) applied.next()))

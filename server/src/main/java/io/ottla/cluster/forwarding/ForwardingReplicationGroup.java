@@ -5,7 +5,7 @@ import io.ottla.cluster.membership.BrokersStatus.LeadWord;
 import io.ottla.cluster.membership.PeerTransport;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -154,12 +154,12 @@ public final class ForwardingReplicationGroup implements ReplicationGroup {
   }
 
   @Override
-  public CompletableFuture<RoundOutcome> submit(long term, ByteBuffer payload) {
+  public CompletableFuture<ProposalOutcome> submit(long term, ByteBuffer payload) {
     LeaderClient distant = line().filter(known -> known.leadership().term() == term).orElse(null);
     return distant == null
         ? local.submit(term, payload)
         : CompletableFuture.supplyAsync(() -> distant.submit(payload), Thread::startVirtualThread)
-            .exceptionally(e -> new RoundOutcome.Unknown(e.toString()));
+            .exceptionally(e -> new ProposalOutcome.Unknown(e.toString()));
   }
 
   @Override

@@ -2,7 +2,7 @@ package io.ottla.cluster.forwarding;
 
 import io.ottla.cluster.forwarding.LeaderRpc.RoundAnswer;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.rpc.PeerConnection;
 import io.ottla.replication.rpc.RpcCodec;
 import io.ottla.replication.rpc.RpcRequest;
@@ -71,19 +71,20 @@ final class LeaderClient {
     return leadership;
   }
 
-  RoundOutcome submit(ByteBuffer payload) {
+  ProposalOutcome submit(ByteBuffer payload) {
     PeerConnection connection;
     try {
       connection = take(true);
     } catch (IOException e) {
-      return new RoundOutcome.NotAppended("node " + node + " leads, and cannot be reached");
+      return new ProposalOutcome.NotAppended("node " + node + " leads, and cannot be reached");
     }
     try {
       return RpcCodec.decodeResponse(
               RoundAnswer.class, call(connection, LeaderRpc.ROUND, payload, ROUND_LIMIT))
           .outcome();
     } catch (IOException e) {
-      return new RoundOutcome.Unknown("node " + node + " leads, and did not say what became of it");
+      return new ProposalOutcome.Unknown(
+          "node " + node + " leads, and did not say what became of it");
     }
   }
 

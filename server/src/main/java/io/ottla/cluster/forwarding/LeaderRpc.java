@@ -1,6 +1,6 @@
 package io.ottla.cluster.forwarding;
 
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.rpc.Frame;
 import io.ottla.replication.rpc.RpcRequest;
 import io.ottla.state.metadata.MetadataResult;
@@ -42,19 +42,19 @@ enum LeaderRpc {
       long index,
       List<CommandResult> outcomes,
       Optional<MetadataResult> result) {
-    static RoundAnswer of(RoundOutcome outcome) {
+    static RoundAnswer of(ProposalOutcome outcome) {
       return switch (outcome) {
-        case RoundOutcome.Applied(long index, MetadataResult result) ->
+        case ProposalOutcome.Applied(long index, MetadataResult result) ->
             new RoundAnswer(Optional.empty(), index, List.of(), Optional.of(result));
-        case RoundOutcome.Applied(long index, Object each) ->
+        case ProposalOutcome.Applied(long index, Object each) ->
             new RoundAnswer(
                 Optional.empty(),
                 index,
                 ((List<?>) each).stream().map(CommandResult.class::cast).toList(),
                 Optional.empty());
-        case RoundOutcome.NotAppended(String reason) ->
+        case ProposalOutcome.NotAppended(String reason) ->
             failed(new CommandResult.NotAppended(CommandResult.Reason.NO_LEADER, reason));
-        case RoundOutcome.Unknown(String reason) -> failed(new CommandResult.Unknown(reason));
+        case ProposalOutcome.Unknown(String reason) -> failed(new CommandResult.Unknown(reason));
       };
     }
 
@@ -62,11 +62,11 @@ enum LeaderRpc {
       return new RoundAnswer(Optional.of(failure), -1, List.of(), Optional.empty());
     }
 
-    RoundOutcome outcome() {
+    ProposalOutcome outcome() {
       return switch (failure.orElse(CommandResult.DONE)) {
-        case CommandResult.NotAppended(_, String detail) -> new RoundOutcome.NotAppended(detail);
-        case CommandResult.Unknown(String detail) -> new RoundOutcome.Unknown(detail);
-        default -> new RoundOutcome.Applied(index, result.isPresent() ? result.get() : outcomes);
+        case CommandResult.NotAppended(_, String detail) -> new ProposalOutcome.NotAppended(detail);
+        case CommandResult.Unknown(String detail) -> new ProposalOutcome.Unknown(detail);
+        default -> new ProposalOutcome.Applied(index, result.isPresent() ? result.get() : outcomes);
       };
     }
   }

@@ -2,10 +2,10 @@ package io.ottla.cluster.forwarding;
 
 import io.ottla.cluster.forwarding.LeaderRpc.RoundAnswer;
 import io.ottla.replication.api.ReplicationGroup;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.rpc.Frame;
 import io.ottla.replication.rpc.PeerService;
-import io.ottla.replication.rpc.PeerService.Answers;
+import io.ottla.replication.rpc.PeerService.ConnectionHandler;
 import io.ottla.replication.rpc.RpcCodec;
 import io.ottla.replication.rpc.RpcDispatcher;
 import java.io.IOException;
@@ -23,7 +23,7 @@ abstract class LeaderService implements PeerService {
   }
 
   /** Appends a round of another node, in this term or not at all. */
-  abstract RoundOutcome takeRound(long term, ByteBuffer payload)
+  abstract ProposalOutcome takeRound(long term, ByteBuffer payload)
       throws IOException, InterruptedException;
 
   final void requireProof() throws IOException {
@@ -33,12 +33,12 @@ abstract class LeaderService implements PeerService {
   }
 
   @Override
-  public final int longestRequestBytes() {
+  public final int maxRequestBytes() {
     return ReplicationGroup.MAX_PAYLOAD_BYTES + Long.BYTES;
   }
 
   @Override
-  public final Answers connected() {
+  public final ConnectionHandler newHandler() {
     return request -> {
       try {
         return Frame.of(request.kind(), answer(request));
@@ -59,7 +59,7 @@ abstract class LeaderService implements PeerService {
           RoundAnswer.of(
               leads(term)
                   ? takeRound(term, body.slice())
-                  : new RoundOutcome.NotAppended(notLeading)));
+                  : new ProposalOutcome.NotAppended(notLeading)));
     }
     byte[] answer = leads(term) ? dispatcher.dispatch(body) : null;
     if (answer == null || !leads(term)) {

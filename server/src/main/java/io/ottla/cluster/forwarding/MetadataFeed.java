@@ -2,7 +2,7 @@ package io.ottla.cluster.forwarding;
 
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.replication.api.Entry;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.rpc.RpcRequest;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCodec;
@@ -76,11 +76,12 @@ final class MetadataFeed extends LeaderService {
   }
 
   @Override
-  RoundOutcome takeRound(long term, ByteBuffer payload) {
+  ProposalOutcome takeRound(long term, ByteBuffer payload) {
     return group
         .submit(term, payload)
         .copy()
-        .completeOnTimeout(new RoundOutcome.Unknown("not committed in time"), 10, TimeUnit.SECONDS)
+        .completeOnTimeout(
+            new ProposalOutcome.Unknown("not committed in time"), 10, TimeUnit.SECONDS)
         .join();
   }
 

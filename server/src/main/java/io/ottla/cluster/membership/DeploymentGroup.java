@@ -7,7 +7,7 @@ import io.ottla.cluster.membership.DeploymentState.Result;
 import io.ottla.replication.RaftBroker;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.replica.LocalReplicationGroup;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.replication.transport.RaftBrokerConfig;
@@ -82,7 +82,7 @@ final class DeploymentGroup implements AutoCloseable {
                     group,
                     file.ids().stream().limit(ClusterLayout.CELL_BROKERS).toList(),
                     1)));
-    network.keepLeaders();
+    network.disableLeaderBalancing();
     network.group(GROUP).onLeadershipChange(onChange);
   }
 
@@ -179,7 +179,7 @@ final class DeploymentGroup implements AutoCloseable {
   }
 
   private LocalReplicationGroup group() {
-    return network.ledGroup(GROUP);
+    return network.localGroup(GROUP);
   }
 
   /** Returns whether this node has everything that was agreed on when it last heard a leader. */
@@ -198,7 +198,7 @@ final class DeploymentGroup implements AutoCloseable {
 
   /** Waits until it is proven that this node led when this was called. False if it is not. */
   boolean stillLeads(Duration longest) throws InterruptedException {
-    return group().stillLeads(longest);
+    return group().confirmLeadership(longest);
   }
 
   /** Returns the vote that leads, as far as the replica here knows. */
@@ -223,15 +223,15 @@ final class DeploymentGroup implements AutoCloseable {
     Leadership leadership =
         group().leadership().orElseThrow(() -> new IOException("this node does not lead"));
     try {
-      RoundOutcome outcome =
+      ProposalOutcome outcome =
           group()
               .submit(leadership.term(), ByteBuffer.wrap(NodeJson.write(command)))
               .get(longest.toNanos(), TimeUnit.NANOSECONDS);
       return switch (outcome) {
-        case RoundOutcome.Applied applied ->
+        case ProposalOutcome.Applied applied ->
             new AppliedCommand(applied.index(), (Result) applied.result());
-        case RoundOutcome.NotAppended refused -> throw new IOException(refused.reason());
-        case RoundOutcome.Unknown unknown -> throw new IOException(unknown.reason());
+        case ProposalOutcome.NotAppended refused -> throw new IOException(refused.reason());
+        case ProposalOutcome.Unknown unknown -> throw new IOException(unknown.reason());
       };
     } catch (TimeoutException e) {
       throw new IOException("not committed in time", e);
@@ -244,7 +244,7 @@ final class DeploymentGroup implements AutoCloseable {
   void handOver() {
     RaftBroker now = broker;
     if (now != null) {
-      now.handOver();
+      now.transferAllLeaderships();
     }
   }
 
@@ -252,7 +252,7 @@ final class DeploymentGroup implements AutoCloseable {
   void handTo(int other) {
     RaftBroker now = broker;
     if (now != null) {
-      now.handTo(GROUP, other);
+      now.transferLeadership(GROUP, other);
     }
   }
 

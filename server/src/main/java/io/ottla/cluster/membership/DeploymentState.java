@@ -163,7 +163,7 @@ final class DeploymentState implements ReplicatedState {
     }
 
     @Override
-    public void durable() {}
+    public void releaseObsoleteFiles() {}
   }
 
   @Override

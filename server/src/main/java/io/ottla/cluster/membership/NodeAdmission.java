@@ -56,7 +56,7 @@ final class NodeAdmission {
   NodeFile await(NodeFile own, BooleanSupplier stopping, Consumer<String> waitsFor)
       throws IOException, InterruptedException {
     String offering = FileTransferService.name(growth.word().founds());
-    growth.offer().ifPresent(offer -> server.serve(offering, new FileTransferService(offer)));
+    growth.offer().ifPresent(offer -> server.register(offering, new FileTransferService(offer)));
     DeploymentBootstrap founding = new DeploymentBootstrap(config, files, growth);
     NodeFile file = own;
     long complaintNanos = System.nanoTime() + FIRST_COMPLAINT_NANOS;
@@ -78,7 +78,7 @@ final class NodeAdmission {
         TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
       }
     }
-    server.end(offering);
+    server.unregisterAndDisconnect(offering);
     return file;
   }
 

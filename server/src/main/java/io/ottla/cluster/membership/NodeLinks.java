@@ -87,7 +87,7 @@ public final class NodeLinks implements AutoCloseable {
         continue;
       }
       if (before != null) {
-        server.end(before.service());
+        server.unregisterAndDisconnect(before.service());
         links.remove(other);
       }
       // There is a link at each moment: a rebuild must see that a broker exists and is silent.
@@ -116,21 +116,21 @@ public final class NodeLinks implements AutoCloseable {
   private Link connect(int other, LinkEnds ends) {
     String here = "/" + ends.runs().own() + "/" + ends.ownSince();
     String there = "/" + ends.runs().other() + "/" + ends.other().since();
-    String service = RaftInbox.name(cluster.clusterId(), ends.own()) + here + there;
+    String service = RaftInbox.serviceName(cluster.clusterId(), ends.own()) + here + there;
     if (!ends.runs().equals(Runs.NONE)) {
-      server.serve(service, new RaftInbox(cluster, ends.own()));
+      server.register(service, new RaftInbox(cluster, ends.own()));
     }
     PeerClient client =
         new PeerClient(
             () -> watch.addressOf(ends.other().node()),
             tls,
-            RaftInbox.name(cluster.clusterId(), other) + there + here);
+            RaftInbox.serviceName(cluster.clusterId(), other) + there + here);
     return new Link(
         ends, RemoteLink.connect(cluster, ends.own(), other, client, REPLY_LIMIT), service);
   }
 
   private void end(Link link) {
-    server.end(link.service());
+    server.unregisterAndDisconnect(link.service());
     link.remote().close();
   }
 

@@ -1,7 +1,7 @@
 package io.ottla.cluster.membership;
 
 import io.ottla.replication.api.ReplicationGroup;
-import io.ottla.replication.rpc.CallRefusedException;
+import io.ottla.replication.rpc.CallRejectedException;
 import io.ottla.replication.rpc.Frame;
 import io.ottla.replication.rpc.PeerClient;
 import io.ottla.replication.rpc.PeerConnection;
@@ -87,7 +87,7 @@ final class NodeRpc implements PeerService {
     Frame answer;
     try {
       answer = client.call(frame, limit);
-    } catch (CallRefusedException | SocketTimeoutException e) {
+    } catch (CallRejectedException | SocketTimeoutException e) {
       throw e;
     } catch (IOException e) {
       answer = client.call(frame, limit);
@@ -112,12 +112,12 @@ final class NodeRpc implements PeerService {
   }
 
   @Override
-  public int longestRequestBytes() {
+  public int maxRequestBytes() {
     return LONGEST_BYTES;
   }
 
   @Override
-  public Answers connected() {
+  public ConnectionHandler newHandler() {
     return request -> {
       if (request.kind() != REQUEST) {
         throw new IOException("unknown frame kind: " + request.kind());

@@ -104,7 +104,7 @@ public final class Nodes implements AutoCloseable {
     try {
       nodes.members.markStart();
       nodes.calls.register(NodeStatusRequest.class, nodes::word);
-      nodes.server.serve(NodeRpc.NAME, nodes.calls);
+      nodes.server.register(NodeRpc.NAME, nodes.calls);
       nodes.growth = growth;
       nodes.watch.start();
       nodes.watch.learn(config.own());

@@ -24,13 +24,13 @@ record SocketTransport(Membership members, NodeStatusPoller poller, PeerServer s
 
   @Override
   public Runnable offer(String name, PeerService service) {
-    server.serve(qualified(name), service);
-    return () -> server.end(qualified(name));
+    server.register(qualified(name), service);
+    return () -> server.unregisterAndDisconnect(qualified(name));
   }
 
   @Override
   public void serve(String name, SocketService service) {
-    server.serveSockets(qualified(name), service);
+    server.registerSocketService(qualified(name), service);
   }
 
   private String qualified(String name) {

@@ -33,18 +33,18 @@ public record FileTransferService(TransferSource offer) implements PeerService {
   }
 
   @Override
-  public int longestRequestBytes() {
+  public int maxRequestBytes() {
     return LONGEST_BYTES;
   }
 
   /** Reads of files would keep a carrier of virtual threads from requests. */
   @Override
-  public boolean isBusy() {
+  public boolean usesPlatformThreads() {
     return true;
   }
 
   @Override
-  public Answers connected() {
+  public ConnectionHandler newHandler() {
     return request -> {
       ByteBuffer body = request.body();
       int least = request.kind() != FILES ? LONGEST_BYTES : 2 * Integer.BYTES;

@@ -2,7 +2,7 @@ package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.directory.space.Shortage;
 import io.ottla.platform.disk.ResourceExhaustion;
-import io.ottla.replication.api.LostElectionException;
+import io.ottla.replication.api.StalledElectionException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
@@ -35,7 +35,7 @@ public record BrokerFailure(Optional<Shortage> waitsFor, String reason) {
           },
           reason);
     }
-    if (cause instanceof LostElectionException) {
+    if (cause instanceof StalledElectionException) {
       return waiting(shortOf.orElse(Shortage.SPACE), reason);
     }
     boolean mayBeShort =

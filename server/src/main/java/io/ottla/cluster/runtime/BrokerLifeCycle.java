@@ -63,7 +63,7 @@ final class BrokerLifeCycle implements Executor {
     await(
         () -> {
           List<Broker> come = wanted.stream().filter(broker -> !brokers.contains(broker)).toList();
-          network.expectStarts(come.stream().map(Broker::id).toList());
+          network.expectStartups(come.stream().map(Broker::id).toList());
           brokers.addAll(come);
           forEach(come, "start-broker-", this::start);
         });
@@ -92,7 +92,7 @@ final class BrokerLifeCycle implements Executor {
     } catch (IOException | RuntimeException | Error e) {
       LOG.error("broker cannot start: broker={} directory={}", broker.id(), broker.directory(), e);
     } finally {
-      network.startEnded(broker.id());
+      network.onStartupFinished(broker.id());
     }
   }
 

@@ -119,7 +119,7 @@ final class BrokerMonitor implements AutoCloseable {
           .failure()
           .filter(_ -> broker.refusal().isEmpty())
           .ifPresent(failure -> away.add("broker " + broker.id() + ": " + failure.wireReason()));
-      if (broker.raft().filter(raft -> raft.rebuildsUnderWay() > 0).isPresent()) {
+      if (broker.raft().filter(raft -> raft.rebuildsInProgress() > 0).isPresent()) {
         away.add(
             "broker " + broker.id() + ": it has replicas that do not vote until they are rebuilt");
       }

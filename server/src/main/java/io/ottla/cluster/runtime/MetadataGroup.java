@@ -101,16 +101,16 @@ final class MetadataGroup {
         Optional<ReplicationGroup.Leadership> leadership = group.leadership();
         if (leadership.isPresent()) {
           switch (attempt(leadership.get().term(), command, deadlineNanos)) {
-            case ReplicationGroup.RoundOutcome.Applied applied -> {
+            case ReplicationGroup.ProposalOutcome.Applied applied -> {
               MetadataResult result = (MetadataResult) applied.result();
               return result instanceof MetadataResult.NotInitialized
                   ? ServiceResult.rejected(
                       ErrorCode.NOT_READY, "the cluster is still being created")
                   : ServiceResult.ok(result);
             }
-            case ReplicationGroup.RoundOutcome.NotAppended notAppended ->
+            case ReplicationGroup.ProposalOutcome.NotAppended notAppended ->
                 reason = notAppended.reason();
-            case ReplicationGroup.RoundOutcome.Unknown unknown -> {
+            case ReplicationGroup.ProposalOutcome.Unknown unknown -> {
               perhapsMade = true;
               reason = unknown.reason();
               if (!isRepeatable(command)) {
@@ -163,10 +163,10 @@ final class MetadataGroup {
             ErrorCode.NO_LEADER, "the metadata group has no leader; nothing was changed");
   }
 
-  private ReplicationGroup.RoundOutcome attempt(
+  private ReplicationGroup.ProposalOutcome attempt(
       long term, MetadataCommand command, long deadlineNanos)
       throws InterruptedException, TimeoutException {
-    CompletableFuture<ReplicationGroup.RoundOutcome> submitted =
+    CompletableFuture<ReplicationGroup.ProposalOutcome> submitted =
         group.submit(term, MetadataCodec.encode(command));
     while (true) {
       boolean isOld = group.leadership().filter(now -> now.term() > term).isPresent();
@@ -179,7 +179,7 @@ final class MetadataGroup {
           throw e;
         }
         if (isOld) {
-          return new ReplicationGroup.RoundOutcome.Unknown(
+          return new ReplicationGroup.ProposalOutcome.Unknown(
               "its leader never said what became of it");
         }
       } catch (ExecutionException e) {

@@ -198,7 +198,7 @@ final class MultiNodeBrokers implements ReassignmentContext {
       Optional<SplitCheckpoints> seeds =
           parent.store(group).map(DataGroupStateMachine::seeds).filter(found -> found.areOf(size));
       if (raft.isPresent() && seeds.isPresent()) {
-        raft.get().neverReplay(group, seeds.get().index());
+        raft.get().preventReplayThrough(group, seeds.get().index());
         return seeds.get();
       }
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));

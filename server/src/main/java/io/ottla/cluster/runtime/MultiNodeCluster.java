@@ -217,7 +217,7 @@ final class MultiNodeCluster implements ClusterMode {
   public boolean confirmLeaders(Duration age) throws InterruptedException {
     return components
         .network()
-        .proveLeaders(System.nanoTime() - age.toNanos(), CONFIRMATION_TIMEOUT);
+        .confirmLeaders(System.nanoTime() - age.toNanos(), CONFIRMATION_TIMEOUT);
   }
 
   @Override

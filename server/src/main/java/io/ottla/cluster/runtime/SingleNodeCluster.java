@@ -167,7 +167,7 @@ final class SingleNodeCluster implements ClusterMode {
 
   @Override
   public void closeBrokers() {
-    components.network().end();
+    components.network().beginShutdown();
     components.lifeCycle().endAll(false);
   }
 }

@@ -16,23 +16,24 @@ import java.util.zip.CRC32C;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /**
- * The state of one group's replica after one entry. A replay starts behind that entry. Immutable.
+ * A snapshot of a replica's state machine as of one journal entry. Replay resumes with the next
+ * entry. Immutable.
  *
- * <h2>Bytes</h2>
+ * <h2>Format</h2>
  *
  * <pre>{@code
  * magic "OTCK" i32 | version 1 i32 | group id 2 × i64 | term i64 | index i64
  * file count i32, then per file: path utf | lengthBytes i64
  * state length i32 | state
- * crc32c of everything before it, i32
+ * crc32c of all preceding bytes i32
  * }</pre>
  *
- * @param group the group's id
- * @param term the term of the last entry that the state includes
- * @param index the index of the last entry that the state includes
- * @param files the files that the state names, relative to the broker's directory; a rebuild copies
- *     them
- * @param state the bytes that {@link ReplicatedState#restore} understands
+ * @param group the group id
+ * @param term the term of the last entry included in the state
+ * @param index the index of the last entry included in the state
+ * @param files the files that the state references, relative to the broker directory; a rebuild
+ *     copies them
+ * @param state the serialized state, as accepted by {@link ReplicatedState#restore}
  */
 public record Checkpoint(
     UUID group, long term, long index, List<PinnedFile> files, ByteBuffer state) {
@@ -41,20 +42,20 @@ public record Checkpoint(
     state = state.asReadOnlyBuffer();
   }
 
-  /** Returns a copy of the state's bytes, as {@link ReplicatedState#restore} needs it. */
+  /** Returns a copy of the serialized state for {@link ReplicatedState#restore}. */
   public byte[] stateBytes() {
     byte[] bytes = new byte[state.remaining()];
     state.get(state.position(), bytes);
     return bytes;
   }
 
-  /** Returns a checkpoint of the same state with its files in other places. */
-  public Checkpoint withFiles(List<PinnedFile> elsewhere) {
-    return new Checkpoint(group, term, index, elsewhere, state);
+  /** Returns a copy of this checkpoint that references its files at different paths. */
+  public Checkpoint withFiles(List<PinnedFile> relocatedFiles) {
+    return new Checkpoint(group, term, index, relocatedFiles, state);
   }
 
-  /** The term and index of the last entry that the state includes. */
-  public TermIndex place() {
+  /** Returns the term and index of the last entry included in the state. */
+  public TermIndex termIndex() {
     return TermIndex.valueOf(term, index);
   }
 
@@ -84,21 +85,25 @@ public record Checkpoint(
   }
 
   /**
-   * Parses a checkpoint. Returns empty if the bytes are damaged or belong to another group.
+   * Parses a serialized checkpoint.
    *
-   * @throws IOException if the bytes are whole, but of a newer version: nothing is lost, but this
-   *     build must not use them
+   * @return the checkpoint, or empty if it is corrupt or belongs to another group
+   * @throws IOException if the checkpoint is intact but has a newer format version; no data is
+   *     lost, but this build must not use it
    */
   public static Optional<Checkpoint> parse(UUID group, byte[] bytes) throws IOException {
     Optional<Integer> version = versionOf(bytes);
     if (version.isPresent() && version.get() > VERSION) {
       throw new IOException(
-          "checkpoint has version " + version.get() + ", this build reads up to " + VERSION);
+          "checkpoint has version "
+              + version.get()
+              + ", but this build supports only versions up to "
+              + VERSION);
     }
     return version.isPresent() ? parseBody(group, bytes) : Optional.empty();
   }
 
-  /** Returns the format's version; empty if the bytes are damaged. */
+  /** Returns the format version, or empty if the checksum or magic number is invalid. */
   private static Optional<Integer> versionOf(byte[] bytes) {
     if (bytes.length < 3 * Integer.BYTES) {
       return Optional.empty();
@@ -106,9 +111,9 @@ public record Checkpoint(
     int bodyBytes = bytes.length - Integer.BYTES;
     CRC32C checksum = new CRC32C();
     checksum.update(bytes, 0, bodyBytes);
-    ByteBuffer all = ByteBuffer.wrap(bytes);
-    return all.getInt(bodyBytes) == (int) checksum.getValue() && all.getInt(0) == MAGIC
-        ? Optional.of(all.getInt(Integer.BYTES))
+    ByteBuffer buffer = ByteBuffer.wrap(bytes);
+    return buffer.getInt(bodyBytes) == (int) checksum.getValue() && buffer.getInt(0) == MAGIC
+        ? Optional.of(buffer.getInt(Integer.BYTES))
         : Optional.empty();
   }
 
@@ -121,9 +126,9 @@ public record Checkpoint(
       UUID id = new UUID(in.readLong(), in.readLong());
       long term = in.readLong();
       long index = in.readLong();
-      int count = in.readInt();
-      List<PinnedFile> files = new ArrayList<>(count);
-      for (int i = 0; i < count; i++) {
+      int fileCount = in.readInt();
+      List<PinnedFile> files = new ArrayList<>(fileCount);
+      for (int i = 0; i < fileCount; i++) {
         files.add(new PinnedFile(Path.of(in.readUTF()), in.readLong()));
       }
       byte[] state = in.readNBytes(in.readInt());

@@ -11,23 +11,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One replica's checkpoints. The newest two files are kept. One owner at a time.
+ * Stores a replica's checkpoints, retaining the latest two files. Not thread-safe.
  *
  * <pre>{@code
- * <broker dir>/checkpoints/<group>/<20 digits of the index>.checkpoint
- *                                  <20 digits of the index>.copy.checkpoint   the same once more
- *                                  checkpoint.damaged                         the last one set aside
+ * <broker dir>/checkpoints/<group>/
+ *   <20-digit index>.checkpoint
+ *   <20-digit index>.copy.checkpoint   duplicate of the checkpoint at that index
+ *   checkpoint.damaged                 most recently quarantined checkpoint
  * }</pre>
  */
 public final class CheckpointStore {
   private static final Logger LOG = LoggerFactory.getLogger(CheckpointStore.class);
   private static final String SUFFIX = ".checkpoint";
-  private static final String AGAIN_SUFFIX = ".copy.checkpoint";
+  private static final String DUPLICATE_SUFFIX = ".copy.checkpoint";
 
   private final Disk disk;
   private final Path directory;
   private final UUID group;
-  private boolean namesForced;
+  private boolean parentsSynced;
 
   public CheckpointStore(Disk disk, Path directory, UUID group) {
     this.disk = disk;
@@ -35,87 +36,88 @@ public final class CheckpointStore {
     this.group = group;
   }
 
-  /** Returns the newest checkpoint that is whole. */
-  public Optional<Checkpoint> newest() throws IOException {
-    for (Path path : paths().reversed()) {
+  /** Reads the latest intact checkpoint, skipping corrupt ones. Returns empty if there is none. */
+  public Optional<Checkpoint> readLatest() throws IOException {
+    for (Path path : listFiles().reversed()) {
       Optional<Checkpoint> checkpoint = Checkpoint.parse(group, disk.readAll(path));
       if (checkpoint.isPresent()) {
         return checkpoint;
       }
-      LOG.warn("checkpoint is damaged: path={}", path);
+      LOG.warn("checkpoint is corrupt: path={}", path);
     }
     return Optional.empty();
   }
 
   /**
-   * Makes the names of the checkpoints durable. A process that was killed may have renamed a
-   * checkpoint without forcing its name. Must be called before anything is removed that only an
+   * Fsyncs the checkpoint directory and its parents. A killed process may have renamed a checkpoint
+   * into place without fsyncing the directory. Must be called before deleting data that only an
    * older checkpoint needs.
    */
   public void force() throws IOException {
     disk.forceDirectory(directory);
-    forceNames();
+    syncParentDirectories();
   }
 
-  /** Returns whether the store holds no checkpoint, not even a damaged one. */
+  /** Returns whether the store has no checkpoint files, intact or corrupt. */
   public boolean isEmpty() throws IOException {
-    return paths().isEmpty();
+    return listFiles().isEmpty();
   }
 
-  /** Writes a checkpoint, which is durable when this returns. */
+  /** Durably writes a checkpoint. */
   public void write(Checkpoint checkpoint) throws IOException {
     write(checkpoint, SUFFIX);
   }
 
   /**
-   * Writes a checkpoint once more, under a second name. Both files that are kept then have the same
-   * index.
+   * Durably writes a duplicate of a checkpoint under a second file name, so that both retained
+   * files have the same index.
    */
-  public void writeAgain(Checkpoint checkpoint) throws IOException {
-    write(checkpoint, AGAIN_SUFFIX);
+  public void writeDuplicate(Checkpoint checkpoint) throws IOException {
+    write(checkpoint, DUPLICATE_SUFFIX);
   }
 
   private void write(Checkpoint checkpoint, String suffix) throws IOException {
-    if (!namesForced) {
-      // Also for a directory that exists: its creator may have been killed before forcing its name.
+    if (!parentsSynced) {
+      // Needed even if the directory exists: the process that created it may have been killed
+      // before the fsync.
       disk.createDirectories(directory);
-      forceNames();
+      syncParentDirectories();
     }
     disk.writeDurably(
         directory.resolve(String.format("%020d", checkpoint.index()) + suffix),
         checkpoint.toBytes());
   }
 
-  private void forceNames() throws IOException {
+  private void syncParentDirectories() throws IOException {
     disk.forceDirectory(directory.getParent());
     disk.forceDirectory(directory.getParent().getParent());
-    namesForced = true;
+    parentsSynced = true;
   }
 
   /**
-   * Keeps the checkpoints of these two indexes and deletes older ones. Any other checkpoint that is
-   * newer than {@code older} was passed over at the start, because it is damaged. The last such
-   * checkpoint is set aside.
+   * Retains the checkpoints at the two given indexes and deletes older ones. Any other checkpoint
+   * newer than {@code olderIndex} was skipped at startup because it is corrupt, and is quarantined.
+   * Only the last quarantined file is preserved.
    */
-  public void keep(long older, long newer) throws IOException {
-    for (Path path : paths()) {
+  public void retainOnly(long olderIndex, long newerIndex) throws IOException {
+    for (Path path : listFiles()) {
       long index = Long.parseLong(path.getFileName().toString().substring(0, 20));
-      boolean doubled = older == newer || !path.toString().endsWith(AGAIN_SUFFIX);
-      if (index < older || (index == older && !doubled && hasPlain(older))) {
+      boolean isRequired = olderIndex == newerIndex || !path.toString().endsWith(DUPLICATE_SUFFIX);
+      if (index < olderIndex || (index == olderIndex && !isRequired && hasOriginal(olderIndex))) {
         disk.delete(path);
-      } else if (index != older && index != newer) {
+      } else if (index != olderIndex && index != newerIndex) {
         disk.rename(path, directory.resolve("checkpoint.damaged"));
-        LOG.warn("damaged checkpoint is set aside: path={} as=checkpoint.damaged", path);
+        LOG.warn("quarantined corrupt checkpoint: path={} to=checkpoint.damaged", path);
       }
     }
     disk.forceDirectory(directory);
   }
 
-  private boolean hasPlain(long index) throws IOException {
+  private boolean hasOriginal(long index) throws IOException {
     return disk.exists(directory.resolve(String.format("%020d", index) + SUFFIX));
   }
 
-  private List<Path> paths() throws IOException {
+  private List<Path> listFiles() throws IOException {
     List<Path> paths = new ArrayList<>(disk.list(directory));
     paths.removeIf(path -> !path.getFileName().toString().endsWith(SUFFIX));
     return paths;

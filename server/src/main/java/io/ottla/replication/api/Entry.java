@@ -3,14 +3,13 @@ package io.ottla.replication.api;
 import java.nio.ByteBuffer;
 
 /**
- * One committed entry of a group's journal, as {@link ReplicatedState#apply} sees it. It is the
- * same on every replica.
+ * A committed journal entry, as passed to {@link ReplicatedState#apply}. Identical on every
+ * replica.
  *
- * @param index the entry's index in the journal; it grows from entry to entry, with gaps for the
- *     engine's own entries
- * @param term the Raft term of the leader that decided the entry
- * @param appendTimeMs the leader's time at its decision, in milliseconds since the epoch; the only
- *     time that apply may use
- * @param payload the submitted bytes; read-only, valid only during the call
+ * @param index the journal index; strictly increasing, with gaps for Ratis-internal entries
+ * @param term the Raft term of the leader that created the entry
+ * @param appendTimeMs the timestamp assigned by the leader, in epoch milliseconds; the only time
+ *     source that the state machine may use
+ * @param payload the proposed bytes; read-only and valid only during the call
  */
 public record Entry(long index, long term, long appendTimeMs, ByteBuffer payload) {}

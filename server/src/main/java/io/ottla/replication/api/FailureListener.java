@@ -2,12 +2,12 @@ package io.ottla.replication.api;
 
 import org.jspecify.annotations.Nullable;
 
-/** A listener that is called when a broker must not go on, because its disk or its state failed. */
+/** Listener for a fatal failure of a broker's disk or state machine. */
 @FunctionalInterface
 public interface FailureListener {
   /**
-   * Called once, on a thread that must not be blocked. The broker has already left the network and
-   * is being closed. Only a new start may judge its files.
+   * Called once, after the broker has disconnected from the network and while it is closing. Its
+   * files cannot be trusted until a restart has validated them. Must not block.
    */
-  void failed(int brokerId, String reason, @Nullable Throwable cause);
+  void onFailure(int brokerId, String reason, @Nullable Throwable cause);
 }

@@ -5,34 +5,35 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Judges the files that a rebuild copies, and decides where they go, for the state that will own
- * them. Used by the rebuild's thread only.
+ * Lets a state machine verify the files that a rebuild copies and choose their destination.
+ * Confined to the rebuild thread.
  */
 @FunctionalInterface
 public interface FileCheck {
-  /** A check that accepts every file as it is, for a state without files. */
+  /** Accepts every file unchanged. For state machines without files. */
   FileCheck NONE = (_, _) -> {};
 
   /**
-   * Called when a file has been copied in full, in the order of the checkpoint's files. The copy is
-   * not in its final place yet. Its damaged bytes are replaced by another replica's, if one has
-   * them whole. Otherwise they stay, and the next reader finds them again.
+   * Verifies a fully copied file before it is moved to its final location. Called in the order of
+   * the checkpoint's file list. Corrupt bytes are repaired from another replica if one has them
+   * intact. Otherwise they are left for the next reader to detect.
    *
-   * @param copy the present path of the copy
-   * @throws IOException when the disk below the copy fails
+   * @param copy the temporary path of the copy
+   * @throws IOException if the disk holding the copy fails
    */
-  void copied(PinnedFile file, Path copy) throws IOException;
+  void verifyCopy(PinnedFile file, Path copy) throws IOException;
 
   /**
-   * Returns the place here for a directory of the other broker. Anything at that place belongs to
-   * the group and is removed when the copy arrives. Nobody else may take the place until then.
+   * Maps a directory on the source broker to its destination on this broker. Anything already at
+   * the destination belongs to the group and is deleted when the copy is installed. The destination
+   * must remain reserved until then.
    *
-   * @param directory the directory of some of the checkpoint's files, relative to the other
+   * @param directory a directory containing files of the checkpoint, relative to the source
    *     broker's directory
-   * @return the place, relative to this broker's directory; different for each directory, and the
-   *     same when asked again
+   * @return the destination relative to this broker's directory; distinct for each source directory
+   *     and stable across calls
    */
-  default Path place(Path directory) throws IOException {
+  default Path targetDirectory(Path directory) throws IOException {
     return directory;
   }
 }

@@ -17,40 +17,43 @@ public final class FileCopy {
 
   private FileCopy() {}
 
-  /** The source of the bytes. */
+  /** Provides the bytes to copy. */
   @FunctionalInterface
   public interface CopySource {
-    /** Reads as {@link DiskFile#read} does; returns 0 at or behind the end. */
+    /**
+     * Reads like {@link DiskFile#read}. Returns the number of bytes read, or 0 at or past the end
+     * of the file.
+     */
     int read(ByteBuffer target, long positionBytes) throws IOException;
   }
 
   /**
-   * Creates the target file and forces it; its name is not durable yet. If the source ends early,
-   * the rest of the file becomes zeros. Readers find them like any other damage.
+   * Copies the source into a new file and fsyncs the file, but not its directory. If the source is
+   * too short, the file is padded with zeros, which readers detect as corruption.
    *
    * @param lengthBytes the length of the new file
-   * @param target the new file, which must not exist
-   * @param abandoned returns whether to give up; asked before each chunk
-   * @throws IOException also if the copy was abandoned
+   * @param target the file to create, which must not exist
+   * @param isCancelled polled before each chunk; true cancels the copy
+   * @throws IOException if I/O fails or the copy is cancelled
    */
   public static void copy(
-      Disk disk, CopySource source, long lengthBytes, Path target, BooleanSupplier abandoned)
+      Disk disk, CopySource source, long lengthBytes, Path target, BooleanSupplier isCancelled)
       throws IOException {
     ByteBuffer chunk = ByteBuffer.allocateDirect(CHUNK_BYTES);
     try (DiskFile out = disk.open(target, OpenMode.CREATE)) {
       for (long position = 0; position < lengthBytes; ) {
-        if (abandoned.getAsBoolean()) {
-          throw new IOException("copy abandoned: file=" + target);
+        if (isCancelled.getAsBoolean()) {
+          throw new IOException("copy cancelled: file=" + target);
         }
         chunk.clear().limit((int) Math.min(CHUNK_BYTES, lengthBytes - position));
-        int count = source.read(chunk, position);
-        if (count <= 0) {
-          LOG.warn("source is short: file={} sizeBytes={}", target, position);
+        int bytesRead = source.read(chunk, position);
+        if (bytesRead <= 0) {
+          LOG.warn("copy source is shorter than expected: file={} sizeBytes={}", target, position);
           out.write(ByteBuffer.allocate(1), lengthBytes - 1);
           break;
         }
         out.write(chunk.flip(), position);
-        position += count;
+        position += bytesRead;
       }
       out.force();
     }

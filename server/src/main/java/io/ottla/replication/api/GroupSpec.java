@@ -4,18 +4,21 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * The definition of a replicated group, fixed for the cluster's life. Immutable.
+ * The definition of a replication group, fixed for the lifetime of the cluster. Immutable.
  *
- * @param number 0 for the metadata group, from 1 for the data groups
- * @param id unique among all groups of all clusters
- * @param memberBrokerIds the brokers that hold a replica, without duplicates
- * @param preferredBrokerId the member that should lead when all members are well
+ * @param number 0 for the metadata group, 1 or higher for data groups
+ * @param id unique across all groups of all clusters
+ * @param memberBrokerIds the brokers that host a replica, without duplicates
+ * @param preferredBrokerId the member that should be the leader when all members are healthy
  */
 public record GroupSpec(int number, UUID id, List<Integer> memberBrokerIds, int preferredBrokerId) {
   public GroupSpec {
     memberBrokerIds = List.copyOf(memberBrokerIds);
     if (number < 0 || !memberBrokerIds.contains(preferredBrokerId)) {
-      throw new IllegalArgumentException("group " + number + " must be led by a member");
+      throw new IllegalArgumentException(
+          "group "
+              + number
+              + " must have a non-negative number and a preferred leader that is a member");
     }
   }
 }

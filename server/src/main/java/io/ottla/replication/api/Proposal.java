@@ -1,6 +1,6 @@
 package io.ottla.replication.api;
 
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -10,43 +10,39 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One submitted entry on its way through the leader. Ratis carries it as the request's message, so
- * that the round gets its place when the entry enters the journal. Thread-safe.
+ * An entry that has been submitted to the leader and awaits its outcome. It travels through Ratis
+ * as the request message, so that it can be assigned its index when it is appended to the journal.
+ * Thread-safe.
  *
- * <p>Always true:
+ * <p>Invariants:
  *
  * <ul>
- *   <li>If a round fails without a place, its entry was not and will not be appended. The place is
- *       given under the journal's lock, together with the entry's index. A round that was given up
- *       gets no place.
- *   <li>If a round fails with a place, its outcome is open. It depends on the entry that is
- *       committed at this place. Any replica that still applies can report that entry (see {@code
+ *   <li>If a proposal fails before it has an index, its entry was not and will not be appended. The
+ *       index is assigned under the journal lock, and never to a cancelled proposal.
+ *   <li>If a proposal fails after it has an index, its outcome depends on which entry is committed
+ *       at that index. Any replica that is still applying entries can report this (see {@code
  *       PendingProposals}).
  * </ul>
  */
 public final class Proposal implements Message {
-  /**
-   * The time that a group may need to elect a leader. After it, the submitter is told that the
-   * outcome is unknown.
-   */
-  private static final long PATIENCE_MS = 5_000;
+  /** Time allowed for electing a new leader before the outcome is reported as unknown. */
+  private static final long OUTCOME_TIMEOUT_MS = 5_000;
 
   private final long term;
   private final ByteString payload;
-  private final CompletableFuture<RoundOutcome> outcome = new CompletableFuture<>();
+  private final CompletableFuture<ProposalOutcome> outcome = new CompletableFuture<>();
 
   /**
-   * The entry's index; negative before the entry has one. The monitor guards this field and all
-   * below.
+   * The journal index, or negative until assigned. This field and those below are guarded by this.
    */
   private long index = -1;
 
-  private boolean givenUp;
+  private boolean cancelled;
 
-  /** The outcome that a replica has reported; null before. */
-  private @Nullable RoundOutcome told;
+  /** The outcome reported by a replica, or null if there is none yet. */
+  private @Nullable ProposalOutcome reportedOutcome;
 
-  /** True once the round's leader will not answer any more. */
+  /** True once no response from the leader is expected. */
   private boolean orphaned;
 
   public Proposal(long term, ByteBuffer payload) {
@@ -58,85 +54,91 @@ public final class Proposal implements Message {
     return term;
   }
 
-  public CompletableFuture<RoundOutcome> outcome() {
+  public CompletableFuture<ProposalOutcome> outcome() {
     return outcome;
   }
 
   /**
-   * Gives the round its index in the journal. Returns false if the round was given up, so that it
-   * must not enter the journal.
+   * Records the journal index of this proposal.
+   *
+   * @return false if the proposal was cancelled and must not be appended
    */
-  public synchronized boolean place(long at) {
-    if (givenUp) {
+  public synchronized boolean tryAssignIndex(long entryIndex) {
+    if (cancelled) {
       return false;
     }
-    index = at;
+    index = entryIndex;
     return true;
   }
 
-  /** Called when the leader has applied the entry. */
-  public void applied(long at, Object result) {
-    outcome.complete(new RoundOutcome.Applied(at, result));
+  /** Completes the proposal after the leader has applied its entry. */
+  public void onApplied(long entryIndex, Object result) {
+    outcome.complete(new ProposalOutcome.Applied(entryIndex, result));
   }
 
   /**
-   * Called when a replica knows what is committed at this round's place. While the leader can still
-   * answer, its answer comes first. Reads that follow the answer go to the leader, which must have
-   * applied the entry.
+   * Records the outcome that a replica has derived from the committed entries. Completes the
+   * proposal only if the leader can no longer respond. The leader's response takes precedence
+   * because subsequent reads go to the leader, which must have applied the entry by then.
    */
-  public void told(RoundOutcome what) {
+  public void reportOutcome(ProposalOutcome result) {
     synchronized (this) {
-      if (told == null) {
-        told = what;
+      if (reportedOutcome == null) {
+        reportedOutcome = result;
       }
       if (!orphaned) {
         return;
       }
     }
-    complete(what);
+    complete(result);
   }
 
   /**
-   * Called when the leader will not answer. Completes at once if the outcome is known. Otherwise
-   * completes when a replica reports the outcome, or after a few seconds as unknown.
+   * Signals that the leader will not respond. If the outcome is known, the proposal completes
+   * immediately. Otherwise it completes when a replica reports the outcome, or as unknown after a
+   * timeout.
    */
-  public void failed(String reason) {
-    if (!settle(reason)) {
+  public void fail(String reason) {
+    if (!orphanAndTryComplete(reason)) {
       var _ =
           outcome.completeOnTimeout(
-              new RoundOutcome.Unknown(reason), PATIENCE_MS, TimeUnit.MILLISECONDS);
+              new ProposalOutcome.Unknown(reason), OUTCOME_TIMEOUT_MS, TimeUnit.MILLISECONDS);
     }
   }
 
   /**
-   * Called when the leader will not answer and no replica is left that could report the outcome.
+   * Signals that the leader will not respond and no replica remains to report the outcome.
+   * Completes the proposal as unknown unless its outcome is already known.
    */
-  public void abandoned(String reason) {
-    if (!settle(reason)) {
-      complete(new RoundOutcome.Unknown(reason));
+  public void abandon(String reason) {
+    if (!orphanAndTryComplete(reason)) {
+      complete(new ProposalOutcome.Unknown(reason));
     }
   }
 
-  /** Completes the round if its outcome is known. Returns whether it is known. */
-  private boolean settle(String reason) {
-    RoundOutcome known;
+  /**
+   * Marks the proposal as orphaned and completes it if its outcome is known. Returns whether the
+   * outcome is known.
+   */
+  private boolean orphanAndTryComplete(String reason) {
+    ProposalOutcome knownOutcome;
     synchronized (this) {
       orphaned = true;
-      givenUp |= index < 0;
-      known = givenUp ? new RoundOutcome.NotAppended(reason) : told;
+      cancelled |= index < 0;
+      knownOutcome = cancelled ? new ProposalOutcome.NotAppended(reason) : reportedOutcome;
     }
-    if (known != null) {
-      complete(known);
+    if (knownOutcome != null) {
+      complete(knownOutcome);
     }
-    return known != null;
+    return knownOutcome != null;
   }
 
   /**
-   * Completes the round on a thread of its own, because Ratis fails requests and applies entries
-   * while it holds its locks.
+   * Completes the future on a separate thread, because Ratis holds locks while it fails requests
+   * and applies entries.
    */
-  private void complete(RoundOutcome what) {
-    var _ = outcome.completeAsync(() -> what, Thread::startVirtualThread);
+  private void complete(ProposalOutcome result) {
+    var _ = outcome.completeAsync(() -> result, Thread::startVirtualThread);
   }
 
   @Override

@@ -2,35 +2,35 @@ package io.ottla.replication.api;
 
 import java.nio.file.Path;
 
-/**
- * The paths of one replica's files. Immutable.
- *
- * @param broker the broker's directory
- */
-public record ReplicaFiles(Path broker, GroupSpec spec) {
-  /** The directory of all journals of the broker. */
-  public static Path raft(Path broker) {
-    return broker.resolve("raft");
+/** The directory layout of one replica. Immutable. */
+public record ReplicaFiles(Path brokerDirectory, GroupSpec spec) {
+  /** Returns the Ratis storage directory, which contains all of the broker's journals. */
+  public static Path raft(Path brokerDirectory) {
+    return brokerDirectory.resolve("raft");
   }
 
-  /** Ratis' directory for this group, which exists as soon as the replica has taken part. */
+  /**
+   * Returns the Ratis directory of this group, which exists once the replica has joined the group.
+   */
   public Path raftGroup() {
-    return raft(broker).resolve(spec.id().toString());
+    return raft(brokerDirectory).resolve(spec.id().toString());
   }
 
-  /** The directory of {@code log_*}, {@code raft-meta} and {@code raft-meta.conf}. */
+  /**
+   * Returns the directory containing {@code log_*}, {@code raft-meta} and {@code raft-meta.conf}.
+   */
   public Path journal() {
     return raftGroup().resolve("current");
   }
 
   public Path checkpoints() {
-    return broker.resolve("checkpoints").resolve(Integer.toString(spec.number()));
+    return brokerDirectory.resolve("checkpoints").resolve(Integer.toString(spec.number()));
   }
 
   /**
-   * The directory that holds a copy of another replica until the copy takes this replica's place.
+   * Returns the staging directory that holds a copy of another replica until a rebuild installs it.
    */
   public Path rebuild() {
-    return broker.resolve("rebuild").resolve(Integer.toString(spec.number()));
+    return brokerDirectory.resolve("rebuild").resolve(Integer.toString(spec.number()));
   }
 }

@@ -1,16 +1,18 @@
 package io.ottla.replication.api;
 
 /**
- * The status of one replica at one moment. Immutable.
+ * A snapshot of a replica's status. Immutable.
  *
- * @param running whether the replica takes part; false while it is out for a rebuild
- * @param appliedIndex the last entry that the replica's state includes, -1 for none
- * @param commitIndex the last entry that the replica knows to be committed, -1 for none
- * @param term the newest term that the replica has seen
- * @param leaderReady whether the replica leads and accepts entries
- * @param upToDate whether the replica has heard from a leader since its start and has applied
- *     everything that was committed then. Before that, it may show less than others have seen
- * @param stalled the parts that have stalled, for example on a disk that hangs; empty if none has
+ * @param running whether the replica participates in its group; false while it is stopped for a
+ *     rebuild
+ * @param appliedIndex the index of the last applied entry, or -1 if there is none
+ * @param commitIndex the replica's commit index, or -1 if there is none
+ * @param term the replica's current Raft term
+ * @param leaderReady whether the replica is the leader and accepts proposals
+ * @param upToDate whether a leader has contacted the replica since startup and the replica has
+ *     applied everything committed at that point. Until then, its state may be stale
+ * @param stalled the comma-separated names of stalled operations, for example on a hung disk; empty
+ *     if there are none
  */
 public record ReplicaStatus(
     boolean running,
@@ -20,5 +22,7 @@ public record ReplicaStatus(
     boolean leaderReady,
     boolean upToDate,
     String stalled) {
+
+  /** The status of a replica that is not running or cannot be reached. */
   public static final ReplicaStatus ABSENT = new ReplicaStatus(false, -1, -1, 0, false, false, "");
 }

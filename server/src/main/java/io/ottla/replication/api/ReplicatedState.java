@@ -8,18 +8,19 @@ import java.util.Optional;
 /**
  * The deterministic state machine that a group replicates, with one instance per replica.
  *
- * <p>The state after entry i is a pure function of the entries 0 to i. Only one thread at a time
- * calls {@link #apply}, {@link #capture} or {@link #restore}, but not always the same thread.
- * Implementations publish their state to other threads themselves.
+ * <p>The state after entry i is a pure function of entries 0 through i. Calls to {@link #apply},
+ * {@link #capture} and {@link #restore} are serialized but may come from different threads.
+ * Implementations are responsible for safely publishing their state to other threads.
  */
 public interface ReplicatedState extends AutoCloseable {
   /**
-   * Restores the state from a checkpoint, or starts empty. Cuts files back to the checkpoint, and
-   * removes files that it does not name. Called once, before the first {@link #apply}.
+   * Restores the state from a checkpoint, or initializes an empty state. Truncates files to their
+   * checkpointed length and deletes files that the checkpoint does not reference. Called once,
+   * before the first {@link #apply}.
    *
-   * @param checkpoint the bytes that {@link Capture#state} returned; empty for a fresh replica
-   * @throws LostReplicaException if files hold less than the checkpoint promises; the replica must
-   *     then be rebuilt
+   * @param checkpoint the bytes returned by {@link Capture#state}, or empty for a new replica
+   * @throws LostReplicaException if data referenced by the checkpoint is missing, in which case the
+   *     replica must be rebuilt
    */
   public void restore(Optional<byte[]> checkpoint) throws IOException;
 
@@ -36,23 +37,23 @@ public interface ReplicatedState extends AutoCloseable {
   Object apply(Entry entry) throws IOException;
 
   /**
-   * Copies what a checkpoint at this point needs. Must be fast, since the next entry waits for it.
-   * Files are forced and written later.
+   * Captures the current state for a checkpoint. Must be fast because it blocks the next entry.
+   * Files are written and fsynced later.
    */
   Capture capture();
 
   /**
-   * Returns the directories that belong to this group alone, relative to the broker's directory. A
-   * rebuild replaces them by the directories of the files that the source's checkpoint names. Those
-   * must belong to this group alone, too. May be called on an instance that was not restored.
+   * Returns the directories owned exclusively by this group, relative to the broker directory. A
+   * rebuild replaces them with the directories of the files in the source's checkpoint, which must
+   * also be exclusive to this group. May be called without a prior {@link #restore}.
    */
   List<Path> ownedDirectories() throws IOException;
 
   /**
-   * Returns a check for the files of another replica's checkpoint while they are copied to this
-   * broker. Called on the rebuild's thread, perhaps on an instance that was not restored.
+   * Returns a verifier for the files of another replica's checkpoint, used while they are copied to
+   * this broker. Called on the rebuild thread, possibly without a prior {@link #restore}.
    *
-   * @param checkpoint the bytes that the other replica's {@link Capture#state} returned
+   * @param checkpoint the bytes returned by the other replica's {@link Capture#state}
    */
   default FileCheck fileCheck(byte[] checkpoint) throws IOException {
     return FileCheck.NONE;
@@ -61,41 +62,44 @@ public interface ReplicatedState extends AutoCloseable {
   @Override
   void close() throws IOException;
 
-  /** The state at one index. Used by the checkpoint thread only. */
+  /** A snapshot of the state at one index. Confined to the thread that takes checkpoints. */
   interface Capture {
-    /** Forces every file and directory that {@link #state} names. */
+    /** Fsyncs every file and directory that {@link #state} references. */
     void force() throws IOException;
 
-    /** The state's bytes, the same on every replica that captures at the same index. */
+    /** Returns the serialized state, which is identical on all replicas at the same index. */
     byte[] state();
 
     /**
-     * The files that the state names, relative to the broker's directory, with the number of bytes
-     * of each that count. A rebuild copies exactly these bytes.
+     * Returns the files that the state references, relative to the broker directory, with their
+     * checkpointed lengths. A rebuild copies exactly these bytes.
      */
     List<PinnedFile> files();
 
     /**
-     * Lets the state remove files that this checkpoint does not name. Called once the checkpoint is
-     * durable and no start or rebuild needs an older one.
+     * Allows the state machine to delete files that this checkpoint no longer references. Called
+     * once the checkpoint is durable and no restart or rebuild needs an older one.
      */
-    void durable() throws IOException;
+    void releaseObsoleteFiles() throws IOException;
   }
 
   /**
-   * The first {@code lengthBytes} of a file. These bytes never change, so they may be copied while
-   * the file grows.
+   * The first {@code lengthBytes} bytes of a file. This prefix is immutable, so it can be copied
+   * while the file grows.
    *
-   * @param path relative to the broker's directory
+   * @param path relative to the broker directory
    */
   record PinnedFile(Path path, long lengthBytes) {}
 
-  /** Signals that a replica's files hold less than its checkpoint promises, or other data. */
+  /**
+   * Indicates that data referenced by a replica's checkpoint is missing from its files or does not
+   * match.
+   */
   final class LostReplicaException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    public LostReplicaException(String fact) {
-      super(fact);
+    public LostReplicaException(String message) {
+      super(message);
     }
   }
 }

@@ -3,34 +3,35 @@ package io.ottla.replication.api;
 import java.time.Duration;
 
 /**
- * The settings that may differ between production and tests. {@code RaftSettings} holds what never
- * differs. Immutable.
+ * Replication settings that differ between production and tests. Fixed settings are in {@code
+ * RaftSettings}. Immutable.
  *
- * @param electionTimeoutMin the shortest interval at which a follower checks whether it has heard
- *     from a leader. If it has not, it stands for election
- * @param electionTimeoutMax the longest such interval. An election begins at most twice this time
- *     after a crash. A leader without a majority also goes on for this long
- * @param firstElectionTimeoutMin the shortest interval for the first election after a start, when
- *     no leader can exist yet
- * @param firstElectionTimeoutMax the longest interval for that first election
- * @param journalSegmentBytes the size at which a journal file is closed. Only whole files are
- *     purged, and the entries of the open file and of one closed file stay in memory
- * @param journalPreallocateBytes the size of the steps in which a journal file is filled with zeros
- *     ahead, so that a flush does not change the file's size. Large steps write zeros to the disk
- *     that are soon replaced
- * @param checkpointEveryBytes the number of journalled bytes after which a checkpoint is taken;
- *     limits the replay at a start
- * @param checkpointEvery the time after which a checkpoint is taken if anything was applied; limits
- *     the replay of quiet groups
- * @param keepForLaggingBytes the journal size up to which the others keep entries for a follower
- *     that lags; above it, that follower is rebuilt
- * @param keepForLaggingEntries the same limit as a number of entries, or fewer if the heap is small
- *     (see {@link #keptEntries}). The engine keeps some data of each entry in memory
- * @param stalledAfter the time after which a journal, an apply or a chore that does not advance
- *     counts as stalled. The leader of a stalled journal or apply hands its leadership over. Its
- *     broker fails if it still leads after twice this time. A stalled chore is only reported
- * @param balanceEvery the interval at which a leader checks whether the preferred broker can lead
- *     again
+ * @param electionTimeoutMin the minimum interval at which a follower checks for contact from a
+ *     leader. Without contact, it starts an election
+ * @param electionTimeoutMax the maximum of that interval. An election starts within twice this time
+ *     after a crash. A leader that has lost its majority also remains leader for this long
+ * @param firstElectionTimeoutMin the minimum timeout for the first election after startup, when no
+ *     leader can exist yet
+ * @param firstElectionTimeoutMax the maximum timeout for the first election
+ * @param journalSegmentBytes the size at which a journal segment is rolled. Only entire segments
+ *     are purged. The entries of the open segment and of one closed segment stay in memory
+ * @param journalPreallocateBytes the increment in which a segment is preallocated with zeros, so
+ *     that a flush does not change the file size. Large increments waste writes on zeros that are
+ *     soon overwritten
+ * @param checkpointIntervalBytes the number of journal bytes that triggers a checkpoint; bounds
+ *     replay at startup
+ * @param checkpointInterval the time after which a checkpoint is taken if any entry was applied;
+ *     bounds replay for low-traffic groups
+ * @param lagRetentionBytes the journal size up to which entries are retained for a lagging
+ *     follower; beyond it, the follower is rebuilt
+ * @param lagRetentionEntries the same limit as an entry count. It is reduced on small heaps,
+ *     because Ratis holds metadata for each entry in memory (see {@link #maxRetainedEntries})
+ * @param stallTimeout the time without progress after which a journal, state machine or maintenance
+ *     task is stalled. A leader with a stalled journal or state machine transfers leadership, and
+ *     its broker fails if it is still the leader after twice this time. A stalled maintenance task
+ *     is only reported
+ * @param leaderBalanceInterval the interval at which a leader checks whether leadership can return
+ *     to the preferred broker
  */
 public record ReplicationSettings(
     Duration electionTimeoutMin,
@@ -39,20 +40,20 @@ public record ReplicationSettings(
     Duration firstElectionTimeoutMax,
     long journalSegmentBytes,
     long journalPreallocateBytes,
-    long checkpointEveryBytes,
-    Duration checkpointEvery,
-    long keepForLaggingBytes,
-    int keepForLaggingEntries,
-    Duration stalledAfter,
-    Duration balanceEvery) {
+    long checkpointIntervalBytes,
+    Duration checkpointInterval,
+    long lagRetentionBytes,
+    int lagRetentionEntries,
+    Duration stallTimeout,
+    Duration leaderBalanceInterval) {
   private static final long MIB = 1024 * 1024;
 
-  /** The heap that the engine uses for an unpurged entry: its key, node, record and header. */
+  /** Heap that Ratis uses per unpurged entry: map key, map node, record and header. */
   private static final int ENTRY_HEAP_BYTES = 160;
 
-  private static final int LEAST_KEPT_ENTRIES = 5_000;
+  private static final int MIN_RETAINED_ENTRIES = 5_000;
 
-  /** Returns the settings for production, with all brokers in one process. */
+  /** Returns the production settings for brokers that share one process. */
   public static ReplicationSettings production() {
     return new ReplicationSettings(
         Duration.ofMillis(700),
@@ -69,9 +70,7 @@ public record ReplicationSettings(
         Duration.ofMillis(100));
   }
 
-  /**
-   * Returns small limits and short time-outs for tests, so that everything happens within a second.
-   */
+  /** Returns test settings, with limits and timeouts small enough to trigger within a second. */
   public static ReplicationSettings forTests() {
     return new ReplicationSettings(
         Duration.ofMillis(300),
@@ -89,14 +88,15 @@ public record ReplicationSettings(
   }
 
   /**
-   * Returns the number of entries of one replica that may stay unpurged. All replicas of a cluster
-   * together get an eighth of the heap for the engine's data of these entries. Each replica may
-   * keep at least a few thousand entries.
+   * Returns the maximum number of unpurged entries per replica. The replicas of a cluster share one
+   * eighth of the heap for Ratis' per-entry metadata, but the heap limit is never lower than a few
+   * thousand entries per replica.
    *
-   * @param replicas the number of replicas that the cluster has in this process
+   * @param replicaCount the number of the cluster's replicas in this process
    */
-  public int keptEntries(int replicas) {
-    long share = Runtime.getRuntime().maxMemory() / 8 / ENTRY_HEAP_BYTES / Math.max(1, replicas);
-    return (int) Math.min(keepForLaggingEntries, Math.max(LEAST_KEPT_ENTRIES, share));
+  public int maxRetainedEntries(int replicaCount) {
+    long entriesPerReplica =
+        Runtime.getRuntime().maxMemory() / 8 / ENTRY_HEAP_BYTES / Math.max(1, replicaCount);
+    return (int) Math.min(lagRetentionEntries, Math.max(MIN_RETAINED_ENTRIES, entriesPerReplica));
   }
 }

@@ -1,7 +1,7 @@
 /**
- * A replicated group as its users see it: its members, the state that they replicate, and the
- * outcomes of submitted entries. Checkpoints, their files and the settings are here, too. This
- * package uses a few value types of Ratis, but never its server.
+ * The API of a replication group: membership, the replicated state machine, proposals and their
+ * outcomes. Also contains checkpoints, their storage, and the replication settings. This package
+ * uses a few Ratis value types but never the Ratis server.
  */
 @NullMarked
 package io.ottla.replication.api;

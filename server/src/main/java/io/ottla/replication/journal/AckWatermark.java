@@ -6,58 +6,60 @@ import java.util.OptionalLong;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /**
- * The note that one broker keeps of one group. Immutable.
+ * A broker's record of how far a group has acked and committed entries, used to detect data loss at
+ * startup. Immutable.
  *
- * @param end the last entry of this broker's own replica that is surely forced; the replica may
- *     have acked everything up to this entry
- * @param committed the last entry that the broker knows to be committed; a replica that has less
- *     must not lead
- * @param term the newest term that the broker has seen
- * @param voteSum the {@link VoteFile.Read#sum} of the replica's {@code raft-meta}; empty before the
- *     first one is noted
- * @param members the same as {@code end} for each member, by broker, as far as this broker knows it
+ * @param lastDurable the last entry known to be fsynced by the local replica, which may have acked
+ *     everything up to it
+ * @param committed the last entry known to be committed; a replica without it must not become
+ *     leader
+ * @param term the highest term observed by the broker
+ * @param voteChecksum the {@link VoteFile.Summary#checksum} of the replica's {@code raft-meta}, or
+ *     empty if none has been recorded
+ * @param lastDurableByMember the last entry known to be fsynced by each member, by broker id
  */
 public record AckWatermark(
-    TermIndex end,
+    TermIndex lastDurable,
     TermIndex committed,
     long term,
-    OptionalLong voteSum,
-    Map<Integer, TermIndex> members) {
-  /** The note of a group of which nothing is acked or known. */
-  public static final AckWatermark NOTHING =
+    OptionalLong voteChecksum,
+    Map<Integer, TermIndex> lastDurableByMember) {
+  /** The watermark of a group for which nothing has been acked or recorded. */
+  public static final AckWatermark EMPTY =
       new AckWatermark(
           TermIndex.INITIAL_VALUE, TermIndex.INITIAL_VALUE, 0, OptionalLong.empty(), Map.of());
 
   public AckWatermark {
-    members = Map.copyOf(members);
+    lastDurableByMember = Map.copyOf(lastDurableByMember);
   }
 
-  /** Returns the same note with another end. */
-  public AckWatermark withEnd(TermIndex other) {
-    return new AckWatermark(other, committed, term, voteSum, members);
+  /** Returns a copy with the given last durable entry. */
+  public AckWatermark withLastDurable(TermIndex entry) {
+    return new AckWatermark(entry, committed, term, voteChecksum, lastDurableByMember);
   }
 
   /**
-   * Returns the note after a rebuild of the broker's own replica. The checkpoint replaces the
-   * replica's end in both places that name it.
+   * Returns the watermark after a rebuild of the local replica. The checkpoint becomes the
+   * replica's last durable entry, in the per-member map as well.
    */
   AckWatermark rebuiltAt(int brokerId, TermIndex checkpoint) {
-    Map<Integer, TermIndex> ends = new HashMap<>(members);
-    ends.replace(brokerId, checkpoint);
-    return new AckWatermark(checkpoint, committed, term, voteSum, ends);
+    Map<Integer, TermIndex> updatedMembers = new HashMap<>(lastDurableByMember);
+    updatedMembers.replace(brokerId, checkpoint);
+    return new AckWatermark(checkpoint, committed, term, voteChecksum, updatedMembers);
   }
 
   /**
-   * Returns the same note with another sum of {@code raft-meta}, and with its term if that is
-   * newer.
+   * Returns a copy with the checksum of the given {@code raft-meta}, and with its term if that is
+   * higher.
    */
-  public AckWatermark withVote(VoteFile.Read read) {
-    long newest = Math.max(term, read.term().orElse(0));
-    return new AckWatermark(end, committed, newest, OptionalLong.of(read.sum()), members);
+  public AckWatermark withVote(VoteFile.Summary vote) {
+    long latestTerm = Math.max(term, vote.term().orElse(0));
+    return new AckWatermark(
+        lastDurable, committed, latestTerm, OptionalLong.of(vote.checksum()), lastDurableByMember);
   }
 
-  /** Returns the later of two places, ordered by term and then by index. */
-  public static TermIndex later(TermIndex one, TermIndex other) {
-    return one.compareTo(other) >= 0 ? one : other;
+  /** Returns the later of two journal positions, comparing terms first and then indexes. */
+  public static TermIndex max(TermIndex a, TermIndex b) {
+    return a.compareTo(b) >= 0 ? a : b;
   }
 }

@@ -23,43 +23,45 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file of a broker's notes. Two slots are written in turn and forced, so that a torn write
- * leaves the previous note. A third slot is written in between and not forced. Its content survives
- * the end of the process, but a power cut may tear it. One owner at a time.
+ * The file that stores a broker's ack watermarks. Two slots are written alternately and fsynced, so
+ * a torn write leaves the previous watermarks intact. A third slot takes the writes in between
+ * without an fsync. It survives a process crash but may be torn by a power failure. Not
+ * thread-safe.
  *
- * <h2>Bytes of {@code <broker>/acked}</h2>
+ * <h2>Format of {@code <broker>/acked}</h2>
+ *
+ * The slot size S is 65,536 or a larger power of two. The fsynced slots start at positions 0 and S,
+ * and the third slot at 2 × S. The intact slot with the highest sequence is the current one.
  *
  * <pre>{@code
- * slots 0 and 1 at 0 and S, slot 2, the unforced one, at 2 S; of the whole ones the highest
- * sequence counts. S is 65,536, or a power of two above it
- * magic "OTAK" i32 | version i32 | sequence i64 | body length i32 | with version 2: S i32 | body
- * crc32c of everything before it, i32
- * body: group count i32, then per group
- *   id 2 × i64 | end | committed | newest term i64 | vote noted u8 | vote sum i64
- *   member count i32, then per member: broker i32 | end
- * a place in the journal (end, committed): term i64 | index i64
+ * slot: magic "OTAK" i32 | version i32 | sequence i64 | body length i32
+ *       | S i32 (version 2 only) | body | crc32c of all preceding slot bytes i32
+ * body: group count i32, then per group:
+ *   id 2 × i64 | last durable | committed | term i64 | has vote checksum u8 | vote checksum i64
+ *   member count i32, then per member: broker i32 | last durable
+ * last durable, committed: term i64 | index i64
  * }</pre>
  *
- * Numbers are big-endian. Version 1, with the smallest slots, holds about 500 groups of three
- * members. Notes that do not fit make the slots larger. A file of version 2 with three larger slots
- * then durably replaces the old file. Otherwise, the file stops growing once each slot was written,
- * so a full disk does not stop it.
+ * Numbers are big-endian. Version 1 uses the minimum slot size, which holds about 500 groups of
+ * three members. If the watermarks outgrow a slot, the file is durably replaced by a version 2 file
+ * with three larger slots. Otherwise the file stops growing once every slot has been written, so
+ * writes succeed on a full disk.
  *
  * <h2>Failure</h2>
  *
- * After the first failed write, nothing more is written, because the file's content is unknown.
+ * After a failed write, the file's contents are unknown and all further writes are rejected.
  */
 final class AckWatermarkFile {
   private static final Logger LOG = LoggerFactory.getLogger(AckWatermarkFile.class);
   static final String NAME = "acked";
   private static final int MAGIC = 0x4f54414b;
-  private static final int VERSION_OF_LEAST_SLOTS = 1;
-  private static final int VERSION_OF_LARGER_SLOTS = 2;
-  private static final int LEAST_SLOT_BYTES = 64 * 1024;
-  private static final int FORCED_SLOTS = 2;
-  private static final int UNFORCED_SLOT = FORCED_SLOTS;
-  private static final int SLOTS = 3;
-  private static final int LEAST_HEADER_BYTES = 20;
+  private static final int VERSION_FIXED_SLOTS = 1;
+  private static final int VERSION_SIZED_SLOTS = 2;
+  private static final int MIN_SLOT_BYTES = 64 * 1024;
+  private static final int SYNCED_SLOT_COUNT = 2;
+  private static final int UNSYNCED_SLOT = SYNCED_SLOT_COUNT;
+  private static final int SLOT_COUNT = 3;
+  private static final int MIN_HEADER_BYTES = 20;
 
   private final Disk disk;
   private final Path path;
@@ -67,14 +69,14 @@ final class AckWatermarkFile {
   private int slotBytes;
   private long sequence;
 
-  /** The forced slot that is written next, which is never the newest one. */
+  /** The slot for the next fsynced write; never the one that holds the latest watermarks. */
   private int nextSlot;
 
   /**
-   * True once the file's name is forced. The process that created the file may have been killed
-   * before that.
+   * Whether the parent directory has been fsynced. The process that created the file may have been
+   * killed before doing so.
    */
-  private boolean nameForced;
+  private boolean directorySynced;
 
   private @Nullable IOException failure;
 
@@ -86,146 +88,148 @@ final class AckWatermarkFile {
     this.nextSlot = nextSlot;
   }
 
-  /** An opened file and its notes, which are empty if the file was missing or damaged. */
-  record Opened(AckWatermarkFile file, Optional<Map<UUID, AckWatermark>> notes) {}
+  /** An opened file and its watermarks, which are empty if the file was missing or corrupt. */
+  record OpenResult(AckWatermarkFile file, Optional<Map<UUID, AckWatermark>> watermarks) {}
 
-  private record NoteSlot(long sequence, int slotBytes, Map<UUID, AckWatermark> notes) {}
+  private record Slot(long sequence, int slotBytes, Map<UUID, AckWatermark> watermarks) {}
 
-  static Opened open(Disk disk, Path broker) throws IOException {
-    Path path = broker.resolve(NAME);
+  static OpenResult open(Disk disk, Path brokerDirectory) throws IOException {
+    Path path = brokerDirectory.resolve(NAME);
     if (!disk.exists(path)) {
       return empty(disk, path);
     }
     byte[] bytes = disk.readAll(path);
-    Optional<NoteSlot> newest = newest(bytes);
-    if (newest.isEmpty()) {
-      Path aside = path.resolveSibling(NAME + ".damaged");
-      LOG.warn("note of what was acked is damaged, set aside: path={} to={}", path, aside);
-      disk.rename(path, aside);
-      disk.forceDirectory(broker);
+    Optional<Slot> latest = findLatestSlot(bytes);
+    if (latest.isEmpty()) {
+      Path quarantinePath = path.resolveSibling(NAME + ".damaged");
+      LOG.warn("quarantining corrupt ack watermark file: path={} to={}", path, quarantinePath);
+      disk.rename(path, quarantinePath);
+      disk.forceDirectory(brokerDirectory);
       return empty(disk, path);
     }
-    int slotBytes = newest.get().slotBytes();
+    int slotBytes = latest.get().slotBytes();
     int nextSlot = sequenceIn(bytes, 0, slotBytes) > sequenceIn(bytes, 1, slotBytes) ? 1 : 0;
-    return new Opened(
-        new AckWatermarkFile(disk, path, slotBytes, newest.get().sequence(), nextSlot),
-        Optional.of(newest.get().notes()));
+    return new OpenResult(
+        new AckWatermarkFile(disk, path, slotBytes, latest.get().sequence(), nextSlot),
+        Optional.of(latest.get().watermarks()));
   }
 
-  private static Opened empty(Disk disk, Path path) {
-    return new Opened(new AckWatermarkFile(disk, path, LEAST_SLOT_BYTES, 0, 0), Optional.empty());
+  private static OpenResult empty(Disk disk, Path path) {
+    return new OpenResult(new AckWatermarkFile(disk, path, MIN_SLOT_BYTES, 0, 0), Optional.empty());
   }
 
   private static long sequenceIn(byte[] bytes, int slot, int slotBytes) throws IOException {
-    return parse(bytes, slot, slotBytes).map(NoteSlot::sequence).orElse(-1L);
+    return parse(bytes, slot, slotBytes).map(Slot::sequence).orElse(-1L);
   }
 
-  /** Reads the notes without changing the file. Returns empty if it is missing or damaged. */
-  static Optional<Map<UUID, AckWatermark>> look(Disk disk, Path broker) throws IOException {
-    Path path = broker.resolve(NAME);
-    return disk.exists(path) ? newest(disk.readAll(path)).map(NoteSlot::notes) : Optional.empty();
+  /** Reads the watermarks without modifying the file. Returns empty if it is missing or corrupt. */
+  static Optional<Map<UUID, AckWatermark>> read(Disk disk, Path brokerDirectory)
+      throws IOException {
+    Path path = brokerDirectory.resolve(NAME);
+    return disk.exists(path)
+        ? findLatestSlot(disk.readAll(path)).map(Slot::watermarks)
+        : Optional.empty();
   }
 
   /**
-   * Returns the newest whole slot. Tries each slot size for which the file has room, since all
-   * slots of a file have the same size.
+   * Returns the intact slot with the highest sequence. All slots of a file have the same size, so
+   * this tries every size that the file length allows.
    */
-  private static Optional<NoteSlot> newest(byte[] bytes) throws IOException {
-    Optional<NoteSlot> newest = Optional.empty();
-    long largest = LEAST_SLOT_BYTES + 2L * bytes.length;
-    for (long size = LEAST_SLOT_BYTES; size <= largest; size *= 2) {
-      for (int slot = 0; slot < SLOTS; slot++) {
-        Optional<NoteSlot> found = parse(bytes, slot, size);
-        long before = newest.map(NoteSlot::sequence).orElse(-1L);
-        if (found.filter(slotFound -> slotFound.sequence() > before).isPresent()) {
-          newest = found;
+  private static Optional<Slot> findLatestSlot(byte[] bytes) throws IOException {
+    Optional<Slot> latest = Optional.empty();
+    long maxSlotBytes = MIN_SLOT_BYTES + 2L * bytes.length;
+    for (long size = MIN_SLOT_BYTES; size <= maxSlotBytes; size *= 2) {
+      for (int slot = 0; slot < SLOT_COUNT; slot++) {
+        Optional<Slot> candidate = parse(bytes, slot, size);
+        long latestSequence = latest.map(Slot::sequence).orElse(-1L);
+        if (candidate.filter(parsed -> parsed.sequence() > latestSequence).isPresent()) {
+          latest = candidate;
         }
       }
     }
-    return newest;
+    return latest;
   }
 
-  /** Writes notes, which are durable when this returns. */
-  void write(Map<UUID, AckWatermark> notes) throws IOException {
-    write(notes, nextSlot);
-    nextSlot = (nextSlot + 1) % FORCED_SLOTS;
-    doOrFail(
+  /** Writes and fsyncs the watermarks. */
+  void write(Map<UUID, AckWatermark> watermarks) throws IOException {
+    write(watermarks, nextSlot);
+    nextSlot = (nextSlot + 1) % SYNCED_SLOT_COUNT;
+    runUnlessFailed(
         () -> {
-          Objects.requireNonNull(file).force(); // the write has opened it
-          if (!nameForced) {
+          Objects.requireNonNull(file).force(); // Opened by the write above.
+          if (!directorySynced) {
             disk.forceDirectory(path.getParent());
-            nameForced = true;
+            directorySynced = true;
           }
         });
   }
 
-  /** Writes notes that survive the end of the process. A power cut may lose them. */
-  void writeUnforced(Map<UUID, AckWatermark> notes) throws IOException {
-    write(notes, UNFORCED_SLOT);
+  /**
+   * Writes the watermarks without an fsync. They survive a process crash, but may be lost in a
+   * power failure.
+   */
+  void writeWithoutSync(Map<UUID, AckWatermark> watermarks) throws IOException {
+    write(watermarks, UNSYNCED_SLOT);
   }
 
-  /**
-   * Writes notes into a slot. If they do not fit, replaces the file by one with larger slots that
-   * hold them.
-   */
-  private void write(Map<UUID, AckWatermark> notes, int slot) throws IOException {
-    byte[] bytes = toBytes(sequence + 1, slotBytes, notes);
+  /** Writes the watermarks to a slot, or grows the file if they do not fit. */
+  private void write(Map<UUID, AckWatermark> watermarks, int slot) throws IOException {
+    byte[] bytes = toBytes(sequence + 1, slotBytes, watermarks);
     if (bytes.length > slotBytes) {
-      doOrFail(() -> grow(notes));
+      runUnlessFailed(() -> grow(watermarks));
     } else {
-      doOrFail(
+      runUnlessFailed(
           () -> {
-            DiskFile to = openIfClosed();
+            DiskFile target = openIfClosed();
             sequence++;
-            to.write(ByteBuffer.wrap(bytes), (long) slot * slotBytes);
+            target.write(ByteBuffer.wrap(bytes), (long) slot * slotBytes);
           });
     }
   }
 
   private DiskFile openIfClosed() throws IOException {
-    DiskFile now = file;
-    if (now == null) {
-      now = disk.open(path, disk.exists(path) ? OpenMode.READ_WRITE : OpenMode.CREATE);
-      file = now;
+    DiskFile current = file;
+    if (current == null) {
+      current = disk.open(path, disk.exists(path) ? OpenMode.READ_WRITE : OpenMode.CREATE);
+      file = current;
     }
-    return now;
+    return current;
   }
 
   /**
-   * Replaces the file by one with larger slots, which all hold these notes. The new file is durable
-   * when this returns.
+   * Durably replaces the file with one that has larger slots, each containing the given watermarks.
    */
-  private void grow(Map<UUID, AckWatermark> notes) throws IOException {
-    int larger = slotBytes;
-    int needed;
+  private void grow(Map<UUID, AckWatermark> watermarks) throws IOException {
+    int newSlotBytes = slotBytes;
+    int requiredBytes;
     do {
-      larger = Math.multiplyExact(larger, 2);
-      needed = toBytes(sequence + 1, larger, notes).length;
-    } while (needed > larger);
+      newSlotBytes = Math.multiplyExact(newSlotBytes, 2);
+      requiredBytes = toBytes(sequence + 1, newSlotBytes, watermarks).length;
+    } while (requiredBytes > newSlotBytes);
     close();
     file = null;
-    ByteBuffer all = ByteBuffer.allocate(Math.multiplyExact(SLOTS, larger));
-    for (int slot = 0; slot < SLOTS; slot++) {
+    ByteBuffer contents = ByteBuffer.allocate(Math.multiplyExact(SLOT_COUNT, newSlotBytes));
+    for (int slot = 0; slot < SLOT_COUNT; slot++) {
       sequence++;
-      all.put(slot * larger, toBytes(sequence, larger, notes));
+      contents.put(slot * newSlotBytes, toBytes(sequence, newSlotBytes, watermarks));
     }
-    disk.writeDurably(path, all.array());
-    LOG.info("notes of what was acked have larger slots: path={} slotBytes={}", path, larger);
-    slotBytes = larger;
-    nameForced = true;
+    disk.writeDurably(path, contents.array());
+    LOG.info("increased slot size of ack watermark file: path={} slotBytes={}", path, newSlotBytes);
+    slotBytes = newSlotBytes;
+    directorySynced = true;
     openIfClosed();
   }
 
-  private interface NoteWrite {
+  private interface WriteOperation {
     void run() throws IOException;
   }
 
-  private void doOrFail(NoteWrite step) throws IOException {
+  private void runUnlessFailed(WriteOperation operation) throws IOException {
     if (failure != null) {
-      throw new IOException("note was not written before", failure);
+      throw new IOException("a previous ack watermark write failed", failure);
     }
     try {
-      step.run();
+      operation.run();
     } catch (IOException e) {
       failure = e;
       throw e;
@@ -238,30 +242,30 @@ final class AckWatermarkFile {
     }
   }
 
-  private static byte[] toBytes(long sequence, int slotBytes, Map<UUID, AckWatermark> notes)
+  private static byte[] toBytes(long sequence, int slotBytes, Map<UUID, AckWatermark> watermarks)
       throws IOException {
     ByteArrayOutputStream body = new ByteArrayOutputStream(1024);
     DataOutputStream out = new DataOutputStream(body);
-    out.writeInt(notes.size());
-    for (Map.Entry<UUID, AckWatermark> each : notes.entrySet()) {
-      AckWatermark note = each.getValue();
-      out.writeLong(each.getKey().getMostSignificantBits());
-      out.writeLong(each.getKey().getLeastSignificantBits());
-      writePlace(out, note.end());
-      writePlace(out, note.committed());
-      out.writeLong(note.term());
-      out.writeBoolean(note.voteSum().isPresent());
-      out.writeLong(note.voteSum().orElse(0));
-      out.writeInt(note.members().size());
-      for (Map.Entry<Integer, TermIndex> member : note.members().entrySet()) {
+    out.writeInt(watermarks.size());
+    for (Map.Entry<UUID, AckWatermark> entry : watermarks.entrySet()) {
+      AckWatermark watermark = entry.getValue();
+      out.writeLong(entry.getKey().getMostSignificantBits());
+      out.writeLong(entry.getKey().getLeastSignificantBits());
+      writeTermIndex(out, watermark.lastDurable());
+      writeTermIndex(out, watermark.committed());
+      out.writeLong(watermark.term());
+      out.writeBoolean(watermark.voteChecksum().isPresent());
+      out.writeLong(watermark.voteChecksum().orElse(0));
+      out.writeInt(watermark.lastDurableByMember().size());
+      for (Map.Entry<Integer, TermIndex> member : watermark.lastDurableByMember().entrySet()) {
         out.writeInt(member.getKey());
-        writePlace(out, member.getValue());
+        writeTermIndex(out, member.getValue());
       }
     }
     int version = version(slotBytes);
     ByteBuffer bytes = ByteBuffer.allocate(headerBytes(version) + body.size() + Integer.BYTES);
     bytes.putInt(MAGIC).putInt(version).putLong(sequence).putInt(body.size());
-    if (version == VERSION_OF_LARGER_SLOTS) {
+    if (version == VERSION_SIZED_SLOTS) {
       bytes.putInt(slotBytes);
     }
     bytes.put(body.toByteArray());
@@ -270,18 +274,16 @@ final class AckWatermarkFile {
   }
 
   private static int version(int slotBytes) {
-    return slotBytes == LEAST_SLOT_BYTES ? VERSION_OF_LEAST_SLOTS : VERSION_OF_LARGER_SLOTS;
+    return slotBytes == MIN_SLOT_BYTES ? VERSION_FIXED_SLOTS : VERSION_SIZED_SLOTS;
   }
 
   private static int headerBytes(int version) {
-    return version == VERSION_OF_LEAST_SLOTS
-        ? LEAST_HEADER_BYTES
-        : LEAST_HEADER_BYTES + Integer.BYTES;
+    return version == VERSION_FIXED_SLOTS ? MIN_HEADER_BYTES : MIN_HEADER_BYTES + Integer.BYTES;
   }
 
-  private static void writePlace(DataOutputStream out, TermIndex place) throws IOException {
-    out.writeLong(place.getTerm());
-    out.writeLong(place.getIndex());
+  private static void writeTermIndex(DataOutputStream out, TermIndex termIndex) throws IOException {
+    out.writeLong(termIndex.getTerm());
+    out.writeLong(termIndex.getIndex());
   }
 
   private static int crc(byte[] bytes, int position, int length) {
@@ -290,15 +292,14 @@ final class AckWatermarkFile {
     return (int) checksum.getValue();
   }
 
-  /** Reads a slot. Returns empty if the slot is damaged, was never written, or has another size. */
-  private static Optional<NoteSlot> parse(byte[] bytes, int slot, long slotBytes)
-      throws IOException {
+  /** Parses a slot. Returns empty if it is corrupt, was never written, or has a different size. */
+  private static Optional<Slot> parse(byte[] bytes, int slot, long slotBytes) throws IOException {
     long position = slot * slotBytes;
-    if (bytes.length < position + LEAST_HEADER_BYTES + 2 * Integer.BYTES) {
+    if (bytes.length < position + MIN_HEADER_BYTES + 2 * Integer.BYTES) {
       return Optional.empty();
     }
-    int begin = (int) position;
-    ByteBuffer header = ByteBuffer.wrap(bytes).position(begin);
+    int start = (int) position;
+    ByteBuffer header = ByteBuffer.wrap(bytes).position(start);
     int magic = header.getInt();
     int version = header.getInt();
     long sequence = header.getLong();
@@ -307,49 +308,51 @@ final class AckWatermarkFile {
     if (magic != MAGIC || length < 0 || length > slotBytes || end + Integer.BYTES > bytes.length) {
       return Optional.empty();
     }
-    int sumAt = (int) end;
-    if (ByteBuffer.wrap(bytes).getInt(sumAt) != crc(bytes, begin, sumAt - begin)) {
+    int checksumPosition = (int) end;
+    if (ByteBuffer.wrap(bytes).getInt(checksumPosition)
+        != crc(bytes, start, checksumPosition - start)) {
       return Optional.empty();
     }
-    if (version > VERSION_OF_LARGER_SLOTS) {
-      throw new IOException("a newer build wrote " + NAME + ", version " + version);
+    if (version > VERSION_SIZED_SLOTS) {
+      throw new IOException(
+          "file " + NAME + " was written by a newer build: unsupported version " + version);
     }
-    long written = version == VERSION_OF_LEAST_SLOTS ? LEAST_SLOT_BYTES : header.getInt();
-    if (written != slotBytes) {
+    long storedSlotBytes = version == VERSION_FIXED_SLOTS ? MIN_SLOT_BYTES : header.getInt();
+    if (storedSlotBytes != slotBytes) {
       return Optional.empty();
     }
     try (DataInputStream in =
         new DataInputStream(new ByteArrayInputStream(bytes, header.position(), length))) {
-      return Optional.of(new NoteSlot(sequence, (int) slotBytes, readNotes(in)));
+      return Optional.of(new Slot(sequence, (int) slotBytes, readWatermarks(in)));
     }
   }
 
-  private static Map<UUID, AckWatermark> readNotes(DataInputStream in) throws IOException {
-    Map<UUID, AckWatermark> notes = new HashMap<>();
-    for (int left = in.readInt(); left > 0; left--) {
+  private static Map<UUID, AckWatermark> readWatermarks(DataInputStream in) throws IOException {
+    Map<UUID, AckWatermark> watermarks = new HashMap<>();
+    for (int groupsLeft = in.readInt(); groupsLeft > 0; groupsLeft--) {
       UUID group = new UUID(in.readLong(), in.readLong());
-      TermIndex end = readPlace(in);
-      TermIndex committed = readPlace(in);
+      TermIndex lastDurable = readTermIndex(in);
+      TermIndex committed = readTermIndex(in);
       long term = in.readLong();
-      boolean voteNoted = in.readBoolean();
-      long sum = in.readLong();
+      boolean hasVoteChecksum = in.readBoolean();
+      long voteChecksum = in.readLong();
       Map<Integer, TermIndex> members = new HashMap<>();
-      for (int more = in.readInt(); more > 0; more--) {
-        members.put(in.readInt(), readPlace(in));
+      for (int membersLeft = in.readInt(); membersLeft > 0; membersLeft--) {
+        members.put(in.readInt(), readTermIndex(in));
       }
-      notes.put(
+      watermarks.put(
           group,
           new AckWatermark(
-              end,
+              lastDurable,
               committed,
               term,
-              voteNoted ? OptionalLong.of(sum) : OptionalLong.empty(),
+              hasVoteChecksum ? OptionalLong.of(voteChecksum) : OptionalLong.empty(),
               members));
     }
-    return notes;
+    return watermarks;
   }
 
-  private static TermIndex readPlace(DataInputStream in) throws IOException {
+  private static TermIndex readTermIndex(DataInputStream in) throws IOException {
     return TermIndex.valueOf(in.readLong(), in.readLong());
   }
 }

@@ -16,172 +16,182 @@ import java.util.function.UnaryOperator;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /**
- * One broker's durable notes of what its replicas have acked. A replica that holds less than its
- * note says has lost something, even if its files look whole. Thread-safe. A thread of its own
- * writes and is never interrupted, so a long checkpoint holds up no vote.
+ * A broker's durable record of how far its replicas have acked entries. A replica that ends before
+ * its watermark has lost data, even if its files appear intact.
  *
- * <p>A note may be behind the truth by the time between two writes, but never ahead of it: it names
- * only forced entries.
+ * <p>Invariant: a watermark refers only to fsynced entries. It may lag the journal by one write
+ * interval but is never ahead of it.
+ *
+ * <p>Thread-safe. Writes run on a dedicated thread that is never interrupted, so a slow checkpoint
+ * cannot delay a vote.
  */
 public final class AckWatermarks implements AutoCloseable {
-  private static final int PERIODS_PER_FORCE = 10;
+  private static final int PERIODS_PER_SYNC = 10;
 
   private final int brokerId;
   private final AckWatermarkFile file;
-  private final boolean whole;
-  private final IoScheduler thread;
+  private final boolean loadedIntact;
+  private final IoScheduler scheduler;
 
-  /** The task that {@link #soon} runs. It does nothing before {@link #every}. */
-  private volatile Runnable forced = () -> {};
+  /** Run by {@link #flushAsync}. A no-op until {@link #startPeriodicWrites} is called. */
+  private volatile Runnable flushTrigger = () -> {};
 
-  /** The time of the last forced write, initially long ago. Used by the writing thread only. */
-  private long forcedNanos = System.nanoTime() - TimeUnit.DAYS.toNanos(1);
+  /** Time of the last fsync, initially far in the past. Confined to the writer thread. */
+  private long lastSyncNanos = System.nanoTime() - TimeUnit.DAYS.toNanos(1);
 
-  /** True if some notes may not be forced yet. Used by the writing thread only. */
-  private boolean unforced;
+  /**
+   * Whether the file may contain writes that have not been fsynced. Confined to the writer thread.
+   */
+  private boolean needsSync;
 
-  /** Makes new notes from the old ones. */
+  /** Computes new watermarks from the current ones. */
   @FunctionalInterface
-  public interface NoteChange {
-    Map<UUID, AckWatermark> apply(Map<UUID, AckWatermark> old) throws IOException;
+  public interface Updater {
+    Map<UUID, AckWatermark> apply(Map<UUID, AckWatermark> current) throws IOException;
   }
 
-  /** The current notes. The map is replaced, never changed, and only by the writing thread. */
-  private volatile Map<UUID, AckWatermark> notes;
+  /** The current watermarks. The map is immutable, and only the writer thread replaces it. */
+  private volatile Map<UUID, AckWatermark> watermarks;
 
   private AckWatermarks(
       int brokerId,
       AckWatermarkFile file,
-      Optional<Map<UUID, AckWatermark>> notes,
-      IoScheduler thread) {
+      Optional<Map<UUID, AckWatermark>> watermarks,
+      IoScheduler scheduler) {
     this.brokerId = brokerId;
     this.file = file;
-    this.whole = notes.isPresent();
-    this.notes = Map.copyOf(notes.orElse(Map.of()));
-    this.unforced = whole; // its writer may have been killed before forcing it
-    this.thread = thread;
+    this.loadedIntact = watermarks.isPresent();
+    this.watermarks = Map.copyOf(watermarks.orElse(Map.of()));
+    this.needsSync = loadedIntact; // The previous process may have been killed before the fsync.
+    this.scheduler = scheduler;
   }
 
   /**
-   * Reads a broker's notes; a missing file is no error.
+   * Loads a broker's watermarks. If the file is missing or corrupt, starts with none; a corrupt
+   * file is quarantined.
    *
-   * @param broker the broker's directory, which exists
+   * @param brokerDirectory the broker directory, which must exist
    */
-  public static AckWatermarks open(Disk disk, Path broker, int brokerId) throws IOException {
-    AckWatermarkFile.Opened opened = AckWatermarkFile.open(disk, broker);
+  public static AckWatermarks open(Disk disk, Path brokerDirectory, int brokerId)
+      throws IOException {
+    AckWatermarkFile.OpenResult opened = AckWatermarkFile.open(disk, brokerDirectory);
     return new AckWatermarks(
-        brokerId, opened.file(), opened.notes(), new IoScheduler("ottla-acked-" + brokerId));
+        brokerId, opened.file(), opened.watermarks(), new IoScheduler("ottla-acked-" + brokerId));
   }
 
   /**
-   * Returns a broker's note of a group without changing any file; empty if nothing is noted.
+   * Reads a group's watermark without modifying any file. Returns empty if none is recorded.
    *
-   * @param broker the broker's directory, which may be missing
+   * @param brokerDirectory the broker directory, which need not exist
    */
-  public static Optional<AckWatermark> look(Disk disk, Path broker, UUID group) throws IOException {
-    return AckWatermarkFile.look(disk, broker).map(notes -> notes.get(group));
+  public static Optional<AckWatermark> read(Disk disk, Path brokerDirectory, UUID group)
+      throws IOException {
+    return AckWatermarkFile.read(disk, brokerDirectory).map(watermarks -> watermarks.get(group));
   }
 
-  /** Returns whether a whole file was found: false for a missing or damaged file. */
-  public boolean foundWhole() {
-    return whole;
+  /** Returns whether the file existed and was intact when it was opened. */
+  public boolean wasLoadedIntact() {
+    return loadedIntact;
   }
 
-  /** The notes of all groups, by the group's id. */
+  /** Returns an immutable snapshot of all watermarks, by group id. */
   public Map<UUID, AckWatermark> all() {
-    return notes;
+    return watermarks;
   }
 
-  /** Returns the note of a group; empty if there never was one. */
-  public Optional<AckWatermark> of(UUID group) {
-    return Optional.ofNullable(notes.get(group));
+  /** Returns a group's watermark, or empty if none has been recorded. */
+  public Optional<AckWatermark> forGroup(UUID group) {
+    return Optional.ofNullable(watermarks.get(group));
   }
 
   /**
-   * Changes the note of a group, which is durable when this returns. Writes nothing if nothing
-   * changes.
+   * Updates a group's watermark and blocks until it is durable. Skips the write if the watermarks
+   * are unchanged and already durable.
    */
-  public void change(UUID group, UnaryOperator<AckWatermark> change) throws IOException {
-    thread.call(
+  public void update(UUID group, UnaryOperator<AckWatermark> updater) throws IOException {
+    scheduler.call(
         () -> {
-          Map<UUID, AckWatermark> changed = new HashMap<>(notes);
-          changed.put(group, change.apply(changed.getOrDefault(group, AckWatermark.NOTHING)));
-          write(changed);
+          Map<UUID, AckWatermark> updated = new HashMap<>(watermarks);
+          updated.put(group, updater.apply(updated.getOrDefault(group, AckWatermark.EMPTY)));
+          write(updated);
           return null;
         });
   }
 
   /**
-   * Notes that the group's replica has been rebuilt and its journal is empty. The replica has then
-   * acked exactly what the checkpoint holds. The note is durable when this returns. Called before
-   * the copy's marker is removed.
+   * Durably resets a group's watermark to the checkpoint from which its replica was rebuilt. The
+   * journal is empty at that point, so the replica has acked exactly what the checkpoint covers.
+   * Must be called before the rebuild's {@code ready} marker is deleted.
    */
-  public void rebuilt(UUID group, TermIndex checkpoint) throws IOException {
-    change(group, note -> note.rebuiltAt(brokerId, checkpoint));
+  public void recordRebuild(UUID group, TermIndex checkpoint) throws IOException {
+    update(group, watermark -> watermark.rebuiltAt(brokerId, checkpoint));
   }
 
   /**
-   * Writes changed notes periodically. A written note survives the end of the process at once, and
-   * a power cut after at most ten periods.
+   * Starts writing changed watermarks periodically. A write survives a process crash immediately,
+   * and is fsynced within ten periods.
    *
-   * @param newest makes the new notes
-   * @param onFailed called at the first failure, which ends the periodic writes
+   * @param updater computes the watermarks to write
+   * @param onFailure called on the first failure, which stops the periodic writes
    */
-  public void every(
-      Duration period, IdleTracker activity, NoteChange newest, Consumer<Throwable> onFailed) {
-    long forceNanos = period.toNanos() * PERIODS_PER_FORCE;
-    forced = () -> thread.scheduleOnce(Duration.ZERO, () -> write(newest.apply(notes)), onFailed);
-    thread.schedulePeriodic(
+  public void startPeriodicWrites(
+      Duration period, IdleTracker idleTracker, Updater updater, Consumer<Throwable> onFailure) {
+    long syncIntervalNanos = period.toNanos() * PERIODS_PER_SYNC;
+    flushTrigger =
+        () ->
+            scheduler.scheduleOnce(
+                Duration.ZERO, () -> write(updater.apply(watermarks)), onFailure);
+    scheduler.schedulePeriodic(
         period,
-        activity,
+        idleTracker,
         () -> {
-          if (System.nanoTime() - forcedNanos >= forceNanos) {
-            write(newest.apply(notes));
+          if (System.nanoTime() - lastSyncNanos >= syncIntervalNanos) {
+            write(updater.apply(watermarks));
           } else {
-            writeUnforced(newest.apply(notes));
+            writeWithoutSync(updater.apply(watermarks));
           }
-          if (unforced) {
-            activity.markActive(); // no sleep before the force
+          if (needsSync) {
+            idleTracker.markActive(); // Stay active until the write has been fsynced.
           }
         },
-        onFailed);
+        onFailure);
   }
 
-  /** Writes and forces changed notes soon, without waiting for the next period. Returns at once. */
-  public void soon() {
-    forced.run();
+  /** Schedules a write and fsync of changed watermarks ahead of the next period. Does not block. */
+  public void flushAsync() {
+    flushTrigger.run();
   }
 
-  /** Writes changed notes now. They are durable when this returns. */
-  public void now(NoteChange newest) throws IOException {
-    thread.call(
+  /** Updates the watermarks and blocks until they are durable. */
+  public void flush(Updater updater) throws IOException {
+    scheduler.call(
         () -> {
-          write(newest.apply(notes));
+          write(updater.apply(watermarks));
           return null;
         });
   }
 
-  private void write(Map<UUID, AckWatermark> changed) throws IOException {
-    if (unforced || !changed.equals(notes)) {
-      file.write(changed);
-      notes = Map.copyOf(changed);
-      unforced = false;
+  private void write(Map<UUID, AckWatermark> updated) throws IOException {
+    if (needsSync || !updated.equals(watermarks)) {
+      file.write(updated);
+      watermarks = Map.copyOf(updated);
+      needsSync = false;
     }
-    forcedNanos = System.nanoTime();
+    lastSyncNanos = System.nanoTime();
   }
 
-  private void writeUnforced(Map<UUID, AckWatermark> changed) throws IOException {
-    if (!changed.equals(notes)) {
-      file.writeUnforced(changed);
-      notes = Map.copyOf(changed);
-      unforced = true;
+  private void writeWithoutSync(Map<UUID, AckWatermark> updated) throws IOException {
+    if (!updated.equals(watermarks)) {
+      file.writeWithoutSync(updated);
+      watermarks = Map.copyOf(updated);
+      needsSync = true;
     }
   }
 
-  /** Waits until all submitted writes are done. Nothing is written afterwards. */
+  /** Waits for all submitted writes to finish and closes the file. */
   @Override
   public void close() throws IOException {
-    thread.close();
+    scheduler.close();
     file.close();
   }
 }

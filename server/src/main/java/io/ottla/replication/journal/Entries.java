@@ -9,20 +9,21 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads entries from the bytes of a journal file. Stateless.
+ * Parses entries from the raw bytes of a journal segment. Stateless.
  *
- * <h2>Bytes of a journal file (Ratis' format)</h2>
+ * <h2>Segment format (defined by Ratis)</h2>
  *
  * <pre>{@code
- * "RaftLog1" | entry | entry | … ;  entry = length varint | LogEntryProto | crc32c i32 of both
- * LogEntryProto: term, index, then of a state machine's entry first the bytes of its Envelope
+ * segment:       "RaftLog1" | entry | entry | …
+ * entry:         length varint | LogEntryProto | crc32c of both i32
+ * LogEntryProto: term | index | Envelope (first field of a state machine entry) | …
  * }</pre>
  */
 final class Entries {
   static final byte[] MAGIC = "RaftLog1".getBytes(StandardCharsets.US_ASCII);
 
-  /** The largest length of an entry with its frame. A length above it means damage. */
-  static final int MAX_LENGTH = JournalScan.ENTRY_LIMIT_BYTES + 1024;
+  /** Maximum length of an entry including framing. A larger length indicates corruption. */
+  static final int MAX_LENGTH = JournalScan.MAX_ENTRY_BYTES + 1024;
 
   private static final byte TERM_TAG = 0x08;
   private static final byte INDEX_TAG = 0x10;
@@ -32,118 +33,122 @@ final class Entries {
   private Entries() {}
 
   /**
-   * An intact entry.
+   * The header fields of an entry.
    *
-   * @param stamp empty if the entry has no envelope, which means a configuration
-   * @param commitIndex the last index that the entry's leader knew to be committed, -1 without an
+   * @param stamp the {@link Envelope} stamp, or empty for a configuration entry, which has no
    *     envelope
-   * @param nextPosition the position where the next entry begins
+   * @param commitIndex the leader's commit index when it created the entry, or -1 without an
+   *     envelope
+   * @param nextPosition the byte position of the next entry
    */
-  record IntactEntry(
+  record EntryHeader(
       long term, long index, OptionalLong stamp, long commitIndex, int nextPosition) {}
 
   /**
-   * The properties of a wanted entry. They are cheap to check before the checksum.
+   * Criteria for an entry header, which are cheap to test before computing the checksum. All bounds
+   * are inclusive.
    *
-   * @param leastIndex inclusive
-   * @param mostIndex inclusive
-   * @param leastTerm inclusive
-   * @param mostTerm inclusive
-   * @param stamp the entry's stamp, if it must have a certain one
+   * @param stamp the required stamp, or empty to accept any
    */
-  record EntryFilter(
-      long leastIndex, long mostIndex, long leastTerm, long mostTerm, OptionalLong stamp) {
+  record EntryFilter(long minIndex, long maxIndex, long minTerm, long maxTerm, OptionalLong stamp) {
     static EntryFilter index(long index) {
       return new EntryFilter(index, index, 0, Long.MAX_VALUE, OptionalLong.empty());
     }
 
-    private boolean isMetBy(IntactEntry found) {
-      return found.index() >= leastIndex
-          && found.index() <= mostIndex
-          && found.term() >= leastTerm
-          && found.term() <= mostTerm
-          && (stamp.isEmpty() || stamp.equals(found.stamp()));
+    private boolean matches(EntryHeader entry) {
+      return entry.index() >= minIndex
+          && entry.index() <= maxIndex
+          && entry.term() >= minTerm
+          && entry.term() <= maxTerm
+          && (stamp.isEmpty() || stamp.equals(entry.stamp()));
     }
   }
 
-  static boolean startWithMagic(byte[] bytes) {
+  static boolean startsWithMagic(byte[] bytes) {
     return bytes.length >= MAGIC.length
         && Arrays.equals(bytes, 0, MAGIC.length, MAGIC, 0, MAGIC.length);
   }
 
-  /** Returns the intact entry at this position, if it has the wanted properties. */
-  static Optional<IntactEntry> at(byte[] bytes, int position, EntryFilter wanted) {
-    return beginAt(bytes, position, wanted).filter(found -> isIntact(bytes, position, found));
+  /** Returns the entry at the given position if it matches the filter and has a valid checksum. */
+  static Optional<EntryHeader> readIntact(byte[] bytes, int position, EntryFilter filter) {
+    return readUnverified(bytes, position, filter)
+        .filter(entry -> isIntact(bytes, position, entry));
   }
 
   /**
-   * Returns the entry that seems to begin at this position, if it has the wanted properties. Only
-   * the checksum can tell whether it is a real entry.
+   * Returns what appears to be an entry at the given position if it matches the filter. Only {@link
+   * #isIntact} can confirm that it is a real entry.
    */
-  static Optional<IntactEntry> beginAt(byte[] bytes, int position, EntryFilter wanted) {
+  static Optional<EntryHeader> readUnverified(byte[] bytes, int position, EntryFilter filter) {
     VarintReader in = new VarintReader(bytes, position);
-    int length = lengthAt(in);
+    int length = readLength(in);
     if (length <= 0 || in.position + (long) length + Integer.BYTES > bytes.length) {
       return Optional.empty();
     }
-    return Optional.ofNullable(header(in, in.position + length)).filter(wanted::isMetBy);
+    return Optional.ofNullable(readHeader(in, in.position + length)).filter(filter::matches);
   }
 
-  /** Returns whether the entry's checksum is right. */
-  static boolean isIntact(byte[] bytes, int position, IntactEntry found) {
-    int end = found.nextPosition() - Integer.BYTES;
+  /** Returns whether the entry's checksum is valid. */
+  static boolean isIntact(byte[] bytes, int position, EntryHeader entry) {
+    int end = entry.nextPosition() - Integer.BYTES;
     CRC32C checksum = new CRC32C();
     checksum.update(bytes, position, end - position);
     return ByteBuffer.wrap(bytes).getInt(end) == (int) checksum.getValue();
   }
 
   /**
-   * Returns the position where the entry at this position would end by its length, damaged or not.
-   * Returns the position itself if there is no valid length.
+   * Returns the end position implied by the length prefix of a possibly corrupt entry, or {@code
+   * position} if the length is invalid.
    */
-  static int plausibleEnd(byte[] bytes, int position) {
+  static int declaredEndPosition(byte[] bytes, int position) {
     VarintReader in = new VarintReader(bytes, position);
-    int length = lengthAt(in);
+    int length = readLength(in);
     return length <= 0
         ? position
         : (int) Math.min(bytes.length, in.position + (long) length + Integer.BYTES);
   }
 
-  private static int lengthAt(VarintReader in) {
-    long length = in.varint();
+  private static int readLength(VarintReader in) {
+    long length = in.readVarint();
     return length <= 0 || length > MAX_LENGTH ? 0 : (int) length;
   }
 
   /**
-   * Reads the start of an entry. Returns null if these are not the first bytes of one. The format
-   * leaves out numbers that are 0.
+   * Parses an entry header, or returns null if the bytes are not one. Protobuf omits numeric fields
+   * whose value is 0.
    */
-  private static @Nullable IntactEntry header(VarintReader in, int end) {
-    if (!in.take(TERM_TAG)) {
+  private static @Nullable EntryHeader readHeader(VarintReader in, int end) {
+    if (!in.tryConsume(TERM_TAG)) {
       return null;
     }
-    long term = in.varint();
-    long index = in.take(INDEX_TAG) ? in.varint() : 0;
+    long term = in.readVarint();
+    long index = in.tryConsume(INDEX_TAG) ? in.readVarint() : 0;
     if (term < 0 || index < 0) {
       return null;
     }
-    int next = end + Integer.BYTES;
-    if (in.take(STATE_MACHINE_ENTRY_TAG) && in.varint() > 0 && in.take(LOG_DATA_TAG)) {
-      long dataBytes = in.varint();
-      int at = in.position;
-      byte version = at < end ? in.bytes[at] : 0;
+    int nextPosition = end + Integer.BYTES;
+    if (in.tryConsume(STATE_MACHINE_ENTRY_TAG)
+        && in.readVarint() > 0
+        && in.tryConsume(LOG_DATA_TAG)) {
+      long dataBytes = in.readVarint();
+      int dataPosition = in.position;
+      byte version = dataPosition < end ? in.bytes[dataPosition] : 0;
       if (version == Envelope.VERSION
           && dataBytes >= Envelope.HEADER_BYTES
-          && dataBytes <= end - at) {
+          && dataBytes <= end - dataPosition) {
         ByteBuffer data = ByteBuffer.wrap(in.bytes);
-        OptionalLong stamp = OptionalLong.of(data.getLong(at + Envelope.STAMP_POSITION));
-        return new IntactEntry(term, index, stamp, data.getLong(at + 1 + Long.BYTES), next);
+        OptionalLong stamp = OptionalLong.of(data.getLong(dataPosition + Envelope.STAMP_POSITION));
+        return new EntryHeader(
+            term, index, stamp, data.getLong(dataPosition + 1 + Long.BYTES), nextPosition);
       }
     }
-    return new IntactEntry(term, index, OptionalLong.empty(), -1, next);
+    return new EntryHeader(term, index, OptionalLong.empty(), -1, nextPosition);
   }
 
-  /** Reads numbers one after the other. Returns -1 if there is no number. */
+  /**
+   * Reads Protobuf tags and varints sequentially. A malformed or truncated varint is returned as
+   * -1.
+   */
   private static final class VarintReader {
     final byte[] bytes;
     int position;
@@ -153,7 +158,7 @@ final class Entries {
       this.position = position;
     }
 
-    boolean take(byte tag) {
+    boolean tryConsume(byte tag) {
       if (position < bytes.length && bytes[position] == tag) {
         position++;
         return true;
@@ -161,7 +166,7 @@ final class Entries {
       return false;
     }
 
-    long varint() {
+    long readVarint() {
       long value = 0;
       for (int shift = 0; shift < Long.SIZE && position < bytes.length; shift += 7) {
         byte next = bytes[position++];

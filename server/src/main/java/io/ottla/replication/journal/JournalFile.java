@@ -10,46 +10,45 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * One file of a journal, as described by its name. Immutable.
+ * A journal segment file, as described by its file name. Immutable.
  *
- * @param first the index of its first entry
- * @param last the index of its last entry, -1 for an open file
+ * @param firstIndex the index of the first entry
+ * @param lastIndex the index of the last entry (inclusive), or -1 for an open segment
  */
-record JournalFile(Path path, long first, long last) {
-  private static final Pattern NAME =
+record JournalFile(Path path, long firstIndex, long lastIndex) {
+  private static final Pattern NAME_PATTERN =
       Pattern.compile("log_(?:inprogress_(\\d{1,18})(?:\\..*)?|(\\d{1,18})-(\\d{1,18}))");
 
   boolean isOpen() {
-    return last < 0;
+    return lastIndex < 0;
   }
 
   String name() {
     return path.getFileName().toString();
   }
 
-  /** Returns the name of a file with these entries. */
-  static String name(long first, long last) {
-    return last < 0 ? "log_inprogress_" + first : "log_" + first + "-" + last;
+  /** Returns the file name of a segment with the given index range. */
+  static String name(long firstIndex, long lastIndex) {
+    return lastIndex < 0 ? "log_inprogress_" + firstIndex : "log_" + firstIndex + "-" + lastIndex;
   }
 
-  /**
-   * Returns the journal's files in the order of their entries, without open files that are empty.
-   */
+  /** Lists a journal's segments in index order, omitting zero-length open segments. */
   static List<JournalFile> list(Disk disk, Path journal) throws IOException {
     List<JournalFile> segments = new ArrayList<>();
     for (Path path : disk.list(journal)) {
-      Matcher name = NAME.matcher(path.getFileName().toString());
-      if (!name.matches()) {
+      Matcher matcher = NAME_PATTERN.matcher(path.getFileName().toString());
+      if (!matcher.matches()) {
         continue;
       }
-      if (name.group(1) == null) {
+      if (matcher.group(1) == null) {
         segments.add(
-            new JournalFile(path, Long.parseLong(name.group(2)), Long.parseLong(name.group(3))));
+            new JournalFile(
+                path, Long.parseLong(matcher.group(2)), Long.parseLong(matcher.group(3))));
       } else if (disk.sizeBytes(path) > 0) {
-        segments.add(new JournalFile(path, Long.parseLong(name.group(1)), -1));
+        segments.add(new JournalFile(path, Long.parseLong(matcher.group(1)), -1));
       }
     }
-    segments.sort(Comparator.comparingLong(JournalFile::first));
+    segments.sort(Comparator.comparingLong(JournalFile::firstIndex));
     return segments;
   }
 }

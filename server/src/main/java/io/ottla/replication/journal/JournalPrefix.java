@@ -10,111 +10,127 @@ import java.util.Optional;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /**
- * The entries of a journal that follow a checkpoint without a gap, up to the first entry that is
- * not intact. Looking changes no file. Immutable.
+ * The longest contiguous run of intact journal entries after a checkpoint. Finding it modifies no
+ * files. Immutable.
  */
 public final class JournalPrefix {
   private final Disk disk;
-  private final TermIndex end;
-  private final List<FileEntries> pieces;
+  private final TermIndex lastEntry;
+  private final List<SegmentRange> ranges;
   private final Optional<String> damage;
 
-  /** The entries of one file, which all have the same term. */
-  private record FileEntries(Path path, long first, long last, int position, int endPosition) {}
+  /** A range of entries within one segment, all from the same term. */
+  private record SegmentRange(
+      Path path, long firstIndex, long lastIndex, int position, int endPosition) {}
 
   private JournalPrefix(
-      Disk disk, TermIndex end, List<FileEntries> pieces, Optional<String> damage) {
+      Disk disk, TermIndex lastEntry, List<SegmentRange> ranges, Optional<String> damage) {
     this.disk = disk;
-    this.end = end;
-    this.pieces = List.copyOf(pieces);
+    this.lastEntry = lastEntry;
+    this.ranges = List.copyOf(ranges);
     this.damage = damage;
   }
 
   /**
-   * Finds the entries that follow a checkpoint.
+   * Scans a journal for the intact entries after a checkpoint.
    *
-   * @param journal the directory of the files; it may be missing
-   * @param checkpoint the place of the newest whole checkpoint, {@link TermIndex#INITIAL_VALUE} if
-   *     there is none
+   * @param journal the segment directory, which need not exist
+   * @param checkpoint the position of the latest intact checkpoint, or {@link
+   *     TermIndex#INITIAL_VALUE} if there is none
    */
   public static JournalPrefix find(Disk disk, Path journal, TermIndex checkpoint)
       throws IOException {
     List<JournalFile> segments = JournalFile.list(disk, journal);
-    List<FileEntries> pieces = new ArrayList<>();
-    TermIndex end = checkpoint;
-    long next = checkpoint.getIndex() + 1;
-    int at = 0;
-    while (at + 1 < segments.size() && segments.get(at + 1).first() <= next) {
-      at++;
+    List<SegmentRange> ranges = new ArrayList<>();
+    TermIndex lastEntry = checkpoint;
+    long nextIndex = checkpoint.getIndex() + 1;
+    int i = 0;
+    while (i + 1 < segments.size() && segments.get(i + 1).firstIndex() <= nextIndex) {
+      i++;
     }
     Optional<String> damage = Optional.empty();
-    for (; at < segments.size() && damage.isEmpty(); at++) {
-      JournalFile segment = segments.get(at);
-      if (segment.first() > next) {
-        damage = Optional.of("journal has a gap between " + next + " and " + segment.first());
+    for (; i < segments.size() && damage.isEmpty(); i++) {
+      JournalFile segment = segments.get(i);
+      if (segment.firstIndex() > nextIndex) {
+        damage =
+            Optional.of("journal has a gap between " + nextIndex + " and " + segment.firstIndex());
         break;
       }
-      SegmentWalk walk = SegmentWalk.of(disk, segment);
-      long first = segment.first();
+      SegmentScanner scanner = SegmentScanner.scan(disk, segment);
+      long firstIndex = segment.firstIndex();
       int position = Entries.MAGIC.length;
-      if (walk.next() < next) {
-        // Damaged below the checkpoint: the entries above it may still be there.
-        position = walk.find(next);
-        first = next;
+      if (scanner.nextIndex() < nextIndex) {
+        // The checkpoint covers the corrupt entry. The entries after the checkpoint may still be
+        // intact.
+        position = scanner.skipTo(nextIndex);
+        firstIndex = nextIndex;
         if (position >= 0) {
-          walk.goOn(position);
+          scanner.scanFrom(position);
         }
       }
-      if (position >= 0 && walk.next() > next) {
-        pieces.add(
-            new FileEntries(segment.path(), first, walk.next() - 1, position, walk.cutPosition()));
-        next = walk.next();
-        end = walk.last().orElseThrow();
+      if (position >= 0 && scanner.nextIndex() > nextIndex) {
+        ranges.add(
+            new SegmentRange(
+                segment.path(),
+                firstIndex,
+                scanner.nextIndex() - 1,
+                position,
+                scanner.stopPosition()));
+        nextIndex = scanner.nextIndex();
+        lastEntry = scanner.lastEntry().orElseThrow();
       }
-      damage = damageBehind(walk, next);
+      damage = findDamageFrom(scanner, nextIndex);
     }
-    return new JournalPrefix(disk, end, pieces, damage);
+    return new JournalPrefix(disk, lastEntry, ranges, damage);
   }
 
-  /** Returns a sign that more entries were there, if there is one. A torn tail is no such sign. */
-  private static Optional<String> damageBehind(SegmentWalk walk, long next) {
-    JournalFile segment = walk.segment;
+  /**
+   * Returns evidence that the segment has lost entries from the given index on, if any. A torn tail
+   * is not such evidence.
+   */
+  private static Optional<String> findDamageFrom(SegmentScanner scanner, long nextIndex) {
+    JournalFile segment = scanner.segment;
     if (segment.isOpen()) {
-      return walk.committedBehind(next);
+      return scanner.findCommitEvidence(nextIndex);
     }
-    return segment.last() < next
+    return segment.lastIndex() < nextIndex
         ? Optional.empty()
-        : Optional.of(segment.name() + " is damaged at entry " + next);
+        : Optional.of(segment.name() + " is corrupt at entry " + nextIndex);
   }
 
-  /** The last entry; the checkpoint's place if there is none. */
-  public TermIndex end() {
-    return end;
+  /** Returns the last entry, or the checkpoint's position if the prefix is empty. */
+  public TermIndex lastEntry() {
+    return lastEntry;
   }
 
-  /** Returns whether there is no entry above the checkpoint. */
+  /** Returns whether no intact entry follows the checkpoint. */
   public boolean isEmpty() {
-    return pieces.isEmpty();
+    return ranges.isEmpty();
   }
 
-  /** The sign that committed entries are missing behind the end; empty if there is none. */
+  /**
+   * Returns evidence that committed entries are missing after the prefix, or empty if there is
+   * none.
+   */
   public Optional<String> damage() {
     return damage;
   }
 
   /**
-   * Writes a journal with exactly these entries, and perhaps some that the checkpoint covers.
+   * Durably writes the prefix as a new journal, which may also contain entries covered by the
+   * checkpoint.
    *
-   * @param journal an empty directory; its names are durable when this returns
+   * @param journal an empty directory
    */
   public void write(Path journal) throws IOException {
-    for (FileEntries piece : pieces) {
-      ByteArrayOutputStream kept = new ByteArrayOutputStream();
-      kept.writeBytes(Entries.MAGIC);
-      byte[] bytes = disk.readAll(piece.path());
-      kept.write(bytes, piece.position(), piece.endPosition() - piece.position());
+    for (SegmentRange range : ranges) {
+      ByteArrayOutputStream contents = new ByteArrayOutputStream();
+      contents.writeBytes(Entries.MAGIC);
+      byte[] bytes = disk.readAll(range.path());
+      contents.write(bytes, range.position(), range.endPosition() - range.position());
       disk.writeDurably(
-          journal.resolve(JournalFile.name(piece.first(), piece.last())), kept.toByteArray());
+          journal.resolve(JournalFile.name(range.firstIndex(), range.lastIndex())),
+          contents.toByteArray());
     }
   }
 }

@@ -9,85 +9,94 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Removes damage below a whole checkpoint from a journal. The work may be interrupted and resumed.
- * One owner at a time, before the replica starts.
+ * Removes corrupt journal entries that an intact checkpoint already covers. A repair can be resumed
+ * after a crash. Runs before the replica starts. Not thread-safe.
  *
  * <h2>On disk</h2>
  *
  * <pre>{@code
- * current/mended-<name of a journal file>   forced; takes the place of all entries before its end
- * aside/…                                   what was taken out last; what was there before goes
+ * current/mended-<segment name>   fsynced repaired segment; replaces all entries up to its end
+ * aside/…                         segments quarantined by the most recent repair
  * }</pre>
  */
 final class JournalRepair {
   private static final Logger LOG = LoggerFactory.getLogger(JournalRepair.class);
-  private static final String MENDED = "mended-";
+  private static final String REPAIRED_PREFIX = "mended-";
 
   private final Disk disk;
   private final Path journal;
 
-  /** True once this judgement has taken files out. All of them are kept together. */
-  private boolean hasTakenOut;
+  /**
+   * Whether this repair has quarantined segments. The quarantine directory is cleared only once per
+   * repair.
+   */
+  private boolean hasQuarantined;
 
   JournalRepair(Disk disk, Path journal) {
     this.disk = disk;
     this.journal = journal;
   }
 
-  /** Returns whether a killed process has left unfinished work here. */
+  /** Returns whether a crash left a repaired segment that has not been installed. */
   boolean isUnfinished() throws IOException {
     return disk.list(journal).stream()
         .map(path -> path.getFileName().toString())
-        .anyMatch(name -> name.startsWith(MENDED) && !name.endsWith(".tmp"));
+        .anyMatch(name -> name.startsWith(REPAIRED_PREFIX) && !name.endsWith(".tmp"));
   }
 
-  /** Puts mended files in place, including those that a killed process has left. */
+  /** Installs repaired segments, including any left by a crash. */
   void finish() throws IOException {
     for (Path path : disk.list(journal)) {
       String name = path.getFileName().toString();
-      if (name.startsWith(MENDED) && !name.endsWith(".tmp")) {
-        Path place = journal.resolve(name.substring(MENDED.length()));
-        long first = Long.parseLong(name.replaceFirst("\\D+", "").split("-", 2)[0]);
-        setAside(JournalFile.list(disk, journal).stream().filter(s -> s.first() < first).toList());
-        disk.rename(path, place);
+      if (name.startsWith(REPAIRED_PREFIX) && !name.endsWith(".tmp")) {
+        Path target = journal.resolve(name.substring(REPAIRED_PREFIX.length()));
+        long firstIndex = Long.parseLong(name.replaceFirst("\\D+", "").split("-", 2)[0]);
+        quarantine(
+            JournalFile.list(disk, journal).stream()
+                .filter(s -> s.firstIndex() < firstIndex)
+                .toList());
+        disk.rename(path, target);
         disk.forceDirectory(journal);
       }
     }
   }
 
   /**
-   * Replaces a file and all files before it by the file's entries from the index {@code first} on.
+   * Replaces a corrupt segment and all earlier ones with that segment's entries from {@code
+   * firstIndex} on.
    */
-  void rewrite(JournalFile damaged, long first, byte[] bytes, int position, int end)
+  void rewrite(
+      JournalFile corruptSegment, long firstIndex, byte[] bytes, int startPosition, int endPosition)
       throws IOException {
-    ByteArrayOutputStream kept = new ByteArrayOutputStream();
-    kept.writeBytes(Entries.MAGIC);
-    kept.write(bytes, position, end - position);
+    ByteArrayOutputStream contents = new ByteArrayOutputStream();
+    contents.writeBytes(Entries.MAGIC);
+    contents.write(bytes, startPosition, endPosition - startPosition);
     LOG.warn(
-        "journal is damaged below its checkpoint, what is above is kept: file={} from={}",
-        damaged.path(),
-        first);
+        "journal is corrupt before its checkpoint, retaining later entries: file={} fromIndex={}",
+        corruptSegment.path(),
+        firstIndex);
     disk.writeDurably(
-        journal.resolve(MENDED + JournalFile.name(first, damaged.last())), kept.toByteArray());
+        journal.resolve(REPAIRED_PREFIX + JournalFile.name(firstIndex, corruptSegment.lastIndex())),
+        contents.toByteArray());
     finish();
   }
 
-  /** Moves files out of the journal, into {@code aside}. */
-  void setAside(List<JournalFile> segments) throws IOException {
+  /** Moves segments from the journal to the quarantine directory. */
+  void quarantine(List<JournalFile> segments) throws IOException {
     if (segments.isEmpty()) {
       return;
     }
-    Path aside = journal.resolveSibling("aside");
-    if (!hasTakenOut) {
-      disk.deleteTree(aside);
-      hasTakenOut = true;
+    Path quarantineDirectory = journal.resolveSibling("aside");
+    if (!hasQuarantined) {
+      disk.deleteTree(quarantineDirectory);
+      hasQuarantined = true;
     }
-    disk.createDirectories(aside);
+    disk.createDirectories(quarantineDirectory);
     for (JournalFile segment : segments) {
-      LOG.warn("journal file set aside: file={} to={}", segment.path(), aside);
-      disk.rename(segment.path(), aside.resolve(segment.name()));
+      LOG.warn("quarantining journal segment: file={} to={}", segment.path(), quarantineDirectory);
+      disk.rename(segment.path(), quarantineDirectory.resolve(segment.name()));
     }
-    disk.forceDirectory(aside);
+    disk.forceDirectory(quarantineDirectory);
     disk.forceDirectory(journal);
     disk.forceDirectory(journal.getParent());
   }

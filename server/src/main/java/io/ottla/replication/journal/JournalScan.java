@@ -13,65 +13,67 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Judges a journal before its replica may vote. Ratis itself cuts the open file at the first
- * damaged entry, even if committed entries follow. A replica that lost them could help to elect a
- * leader without them. One owner at a time.
+ * Validates a journal before its replica may vote. Ratis truncates the open segment at the first
+ * corrupt entry, even if committed entries follow it. A replica that lost entries this way could
+ * help elect a leader that lacks them. Not thread-safe.
  *
- * <p>Only entries above the checkpoint count, since only they are replayed. Damage up to the
- * checkpoint is taken out of the journal, so that Ratis never reads it.
+ * <p>Only entries after the checkpoint are required, since only they are replayed. Corrupt entries
+ * that the checkpoint covers are removed, so that Ratis never reads them.
  *
- * <p>Damage in the very last entries, with no intact entry behind it, looks like a torn tail. The
- * broker's notes reveal such a loss (see {@link AckWatermarks}).
+ * <p>Corruption at the very end, with no intact entry after it, is indistinguishable from a torn
+ * tail. {@link AckWatermarks} detects that kind of loss.
  */
 public final class JournalScan {
-  /** The size of the largest entry. */
-  public static final int ENTRY_LIMIT_BYTES = 4 * 1024 * 1024;
+  /** Maximum size of a journal entry. */
+  public static final int MAX_ENTRY_BYTES = 4 * 1024 * 1024;
 
   private static final Logger LOG = LoggerFactory.getLogger(JournalScan.class);
 
   private final Disk disk;
   private final TermIndex checkpoint;
-  private final JournalRepair mender;
+  private final JournalRepair repair;
   private final List<JournalFile> segments;
 
   private JournalScan(
-      Disk disk, TermIndex checkpoint, JournalRepair mender, List<JournalFile> segments) {
+      Disk disk, TermIndex checkpoint, JournalRepair repair, List<JournalFile> segments) {
     this.disk = disk;
     this.checkpoint = checkpoint;
-    this.mender = mender;
+    this.repair = repair;
     this.segments = segments;
   }
 
   /**
-   * Finds out which entries the journal holds, and whether it has lost committed ones.
+   * Determines the journal's last entry and whether committed entries have been lost. May modify
+   * the journal to repair it or to recover from an interrupted truncation.
    *
-   * @param journal the directory of the files
-   * @param checkpoint the place of the newest whole checkpoint, {@link TermIndex#INITIAL_VALUE} if
-   *     there is none
+   * @param journal the segment directory
+   * @param checkpoint the position of the latest intact checkpoint, or {@link
+   *     TermIndex#INITIAL_VALUE} if there is none
    */
-  public static JournalStatus judge(Disk disk, Path journal, TermIndex checkpoint)
+  public static JournalStatus validate(Disk disk, Path journal, TermIndex checkpoint)
       throws IOException {
-    JournalRepair mender = new JournalRepair(disk, journal);
-    mender.finish();
-    TruncationRecovery.settle(disk, mender, journal);
+    JournalRepair repair = new JournalRepair(disk, journal);
+    repair.finish();
+    TruncationRecovery.recover(disk, repair, journal);
     List<JournalFile> segments = new ArrayList<>(JournalFile.list(disk, journal));
-    return new JournalScan(disk, checkpoint, mender, segments).judge();
+    return new JournalScan(disk, checkpoint, repair, segments).validate();
   }
 
   /**
-   * Returns whether a killed process was mending the journal. The next judgement finishes that
-   * work.
+   * Returns whether a crash interrupted a repair of the journal. The next validation finishes the
+   * repair.
    */
-  public static boolean isHalfMended(Disk disk, Path journal) throws IOException {
+  public static boolean hasUnfinishedRepair(Disk disk, Path journal) throws IOException {
     return new JournalRepair(disk, journal).isUnfinished();
   }
 
   /**
-   * Forces all files of a journal and its directory. A killed process may have written entries
-   * without forcing them. Once read, they would count as forced.
+   * Fsyncs all segments of a journal and its directory. A killed process may have written entries
+   * without an fsync, and they would be considered durable once they are read back.
    *
-   * <p>The last file comes first. So a cut is durable only after the entries that were written
-   * behind it. Otherwise a power cut in between would leave neither the old entries nor the new.
+   * <p>Segments are fsynced from last to first, so that a truncation becomes durable only after the
+   * entries written after it. Otherwise, a power failure in between would lose both the old and the
+   * new entries.
    */
   public static void force(Disk disk, Path journal) throws IOException {
     for (JournalFile segment : JournalFile.list(disk, journal).reversed()) {
@@ -82,132 +84,142 @@ public final class JournalScan {
     disk.forceDirectory(journal);
   }
 
-  private JournalStatus judge() throws IOException {
+  private JournalStatus validate() throws IOException {
     if (segments.isEmpty()) {
       return JournalStatus.empty(checkpoint);
     }
-    int start = startOfWhatCounts();
+    int start = findReplayStartSegment();
     if (start < 0) {
-      return JournalStatus.lost(
-          "journal begins at "
-              + segments.getFirst().first()
-              + ", checkpoint ends at "
+      return JournalStatus.ofDataLoss(
+          "journal starts at "
+              + segments.getFirst().firstIndex()
+              + ", but the checkpoint ends at "
               + checkpoint.getIndex());
     }
-    start -= takeOutDamageBefore(start);
-    SegmentWalk walk = SegmentWalk.of(disk, segments.get(start));
-    if (walk.next() <= checkpoint.getIndex()) {
-      return judgeDamagedStart(walk, start);
+    start -= quarantineCorruptSegmentsBefore(start);
+    SegmentScanner scanner = SegmentScanner.scan(disk, segments.get(start));
+    if (scanner.nextIndex() <= checkpoint.getIndex()) {
+      return validateCorruptStart(scanner, start);
     }
-    return judgeFrom(walk, start);
+    return validateFrom(scanner, start);
   }
 
   /**
-   * Returns the list position of the last file that begins at or before the first entry above the
-   * checkpoint, or -1.
+   * Returns the list index of the last segment that starts at or before the first entry to replay,
+   * or -1 if there is none.
    */
-  private int startOfWhatCounts() {
+  private int findReplayStartSegment() {
     int start = -1;
     while (start + 1 < segments.size()
-        && segments.get(start + 1).first() <= checkpoint.getIndex() + 1) {
+        && segments.get(start + 1).firstIndex() <= checkpoint.getIndex() + 1) {
       start++;
     }
     return start;
   }
 
   /**
-   * Takes the last damaged file before {@code start} out of the journal, with all files before it.
-   * Such files serve followers that lag. Ratis reads them, so they must be whole. Returns the
-   * number of files that were taken out.
+   * Quarantines the last corrupt segment before {@code start} and all earlier segments. They are
+   * retained only for lagging followers, but must be intact because Ratis reads them.
+   *
+   * @return the number of quarantined segments
    */
-  private int takeOutDamageBefore(int start) throws IOException {
-    long next = segments.get(start).first();
+  private int quarantineCorruptSegmentsBefore(int start) throws IOException {
+    long nextIndex = segments.get(start).firstIndex();
     for (int i = start - 1; i >= 0; i--) {
       JournalFile segment = segments.get(i);
-      SegmentWalk walk = SegmentWalk.of(disk, segment);
-      if (!walk.isWhole() || walk.next() != next) {
+      SegmentScanner scanner = SegmentScanner.scan(disk, segment);
+      if (!scanner.isIntact() || scanner.nextIndex() != nextIndex) {
         LOG.warn(
-            "journal is damaged below its checkpoint: file={} entry={} checkpoint={}",
+            "journal is corrupt before its checkpoint: file={} entry={} checkpoint={}",
             segment.path(),
-            walk.next(),
+            scanner.nextIndex(),
             checkpoint);
-        mender.setAside(segments.subList(0, i + 1));
+        repair.quarantine(segments.subList(0, i + 1));
         segments.subList(0, i + 1).clear();
         return i + 1;
       }
-      next = segment.first();
+      nextIndex = segment.firstIndex();
     }
     return 0;
   }
 
   /**
-   * Judges a journal whose first damage lies at or below the checkpoint. The entries above the
-   * checkpoint must still be there.
+   * Validates a journal whose first corrupt entry is at or before the checkpoint. The entries after
+   * the checkpoint must be intact.
    */
-  private JournalStatus judgeDamagedStart(SegmentWalk walk, int start) throws IOException {
-    JournalFile segment = walk.segment;
-    long first = checkpoint.getIndex() + 1;
-    boolean holdsMore = segment.isOpen() || segment.last() >= first;
-    int position = holdsMore ? walk.find(first) : -1;
+  private JournalStatus validateCorruptStart(SegmentScanner scanner, int start) throws IOException {
+    JournalFile segment = scanner.segment;
+    long replayIndex = checkpoint.getIndex() + 1;
+    boolean mayExtendPastCheckpoint = segment.isOpen() || segment.lastIndex() >= replayIndex;
+    int position = mayExtendPastCheckpoint ? scanner.skipTo(replayIndex) : -1;
     if (position >= 0) {
-      walk.goOn(position);
-      JournalStatus judged = judgeFrom(walk, start);
-      if (judged.loss().isEmpty()) {
-        mender.rewrite(segment, first, walk.bytes, position, walk.cutPosition());
+      scanner.scanFrom(position);
+      JournalStatus status = validateFrom(scanner, start);
+      if (status.dataLoss().isEmpty()) {
+        repair.rewrite(segment, replayIndex, scanner.bytes, position, scanner.stopPosition());
       }
-      return judged;
+      return status;
     }
-    if (holdsMore && !segment.isOpen()) {
-      return JournalStatus.lost(segment.name() + " is damaged at entry " + first);
+    if (mayExtendPastCheckpoint && !segment.isOpen()) {
+      return JournalStatus.ofDataLoss(segment.name() + " is corrupt at entry " + replayIndex);
     }
-    Optional<String> behind = holdsMore ? walk.committedBehind(first) : Optional.empty();
-    if (behind.isPresent()) {
-      return JournalStatus.lost(behind.get());
+    Optional<String> dataLoss =
+        mayExtendPastCheckpoint ? scanner.findCommitEvidence(replayIndex) : Optional.empty();
+    if (dataLoss.isPresent()) {
+      return JournalStatus.ofDataLoss(dataLoss.get());
     }
     if (start + 1 < segments.size()) {
-      return JournalStatus.lost(
-          "journal has a gap between " + walk.next() + " and " + segments.get(start + 1).first());
+      return JournalStatus.ofDataLoss(
+          "journal has a gap between "
+              + scanner.nextIndex()
+              + " and "
+              + segments.get(start + 1).firstIndex());
     }
     LOG.warn(
-        "journal is damaged below its checkpoint and holds nothing above: file={} entry={}",
+        "journal is corrupt before its checkpoint and has no later entries: file={} entry={}",
         segment.path(),
-        walk.next());
-    mender.setAside(segments.stream().filter(s -> s.first() <= segment.first()).toList());
+        scanner.nextIndex());
+    repair.quarantine(
+        segments.stream().filter(s -> s.firstIndex() <= segment.firstIndex()).toList());
     return JournalStatus.empty(checkpoint);
   }
 
   /**
-   * Judges the journal from this file on, where every entry counts. The files before it are whole.
-   * A new term begins a new file, and until that file has an entry, the journal ends in the file
-   * before.
+   * Validates the segments from {@code start} on, in which every entry is required. Earlier
+   * segments are known to be intact. Each term starts a new segment; while that segment is empty,
+   * the journal ends in the previous one.
    */
-  private JournalStatus judgeFrom(SegmentWalk walk, int start) throws IOException {
-    SegmentWalk now = walk;
-    TermIndex end = checkpoint;
+  private JournalStatus validateFrom(SegmentScanner firstScanner, int start) throws IOException {
+    SegmentScanner scanner = firstScanner;
+    TermIndex lastEntry = checkpoint;
     boolean empty = start == 0;
     for (int i = start; ; ) {
-      JournalFile segment = now.segment;
-      if (!segment.isOpen() && !now.isWhole()) {
-        return JournalStatus.lost(segment.name() + " is damaged at entry " + now.next());
+      JournalFile segment = scanner.segment;
+      if (!segment.isOpen() && !scanner.isIntact()) {
+        return JournalStatus.ofDataLoss(
+            segment.name() + " is corrupt at entry " + scanner.nextIndex());
       }
       if (segment.isOpen()) {
-        Optional<String> behind = now.committedBehind(now.next());
-        if (behind.isPresent()) {
-          return JournalStatus.lost(behind.get());
+        Optional<String> dataLoss = scanner.findCommitEvidence(scanner.nextIndex());
+        if (dataLoss.isPresent()) {
+          return JournalStatus.ofDataLoss(dataLoss.get());
         }
       }
-      if (now.last().isPresent()) {
-        end = now.last().get();
+      if (scanner.lastEntry().isPresent()) {
+        lastEntry = scanner.lastEntry().get();
         empty = false;
       }
       if (++i == segments.size()) {
-        return empty ? JournalStatus.empty(checkpoint) : JournalStatus.whole(end);
+        return empty ? JournalStatus.empty(checkpoint) : JournalStatus.intact(lastEntry);
       }
-      if (segments.get(i).first() != now.next()) {
-        return JournalStatus.lost(
-            "journal has a gap between " + now.next() + " and " + segments.get(i).first());
+      if (segments.get(i).firstIndex() != scanner.nextIndex()) {
+        return JournalStatus.ofDataLoss(
+            "journal has a gap between "
+                + scanner.nextIndex()
+                + " and "
+                + segments.get(i).firstIndex());
       }
-      now = SegmentWalk.of(disk, segments.get(i));
+      scanner = SegmentScanner.scan(disk, segments.get(i));
     }
   }
 }

@@ -4,22 +4,22 @@ import java.util.Optional;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /**
- * The judgement of a replica's journal. Immutable.
+ * The result of validating a journal. Immutable.
  *
- * @param end the journal's last entry; the checkpoint's place if the journal holds none
- * @param empty whether the journal holds no entry
- * @param loss a description of a certain loss; if present, the replica must not vote
+ * @param lastEntry the last entry, or the checkpoint's position if the journal is empty
+ * @param empty whether the journal has no entries
+ * @param dataLoss a description of confirmed data loss; if present, the replica must not vote
  */
-public record JournalStatus(TermIndex end, boolean empty, Optional<String> loss) {
-  static JournalStatus whole(TermIndex end) {
-    return new JournalStatus(end, false, Optional.empty());
+public record JournalStatus(TermIndex lastEntry, boolean empty, Optional<String> dataLoss) {
+  static JournalStatus intact(TermIndex lastEntry) {
+    return new JournalStatus(lastEntry, false, Optional.empty());
   }
 
   static JournalStatus empty(TermIndex checkpoint) {
     return new JournalStatus(checkpoint, true, Optional.empty());
   }
 
-  static JournalStatus lost(String reason) {
+  static JournalStatus ofDataLoss(String reason) {
     return new JournalStatus(TermIndex.INITIAL_VALUE, false, Optional.of(reason));
   }
 }

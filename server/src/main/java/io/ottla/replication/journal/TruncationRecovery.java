@@ -10,54 +10,59 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Settles a cut of the journal that a power cut has interrupted, before the journal is judged. A
- * later leader makes a replica cut off entries that were never committed. Ratis then shortens their
- * file and renames it, but forces neither change. So the file may have its new name and still hold
- * the entries.
+ * Recovers from a journal truncation that a power failure interrupted. Runs before the journal is
+ * validated. When a new leader makes a replica discard uncommitted entries, Ratis truncates and
+ * renames the segment but fsyncs neither change. The segment may therefore have its new name and
+ * still contain the old entries.
  *
- * <p>Entries behind a cut count as forced only once the cut is forced (see {@link JournalNames}). A
- * cut with entries behind it is finished. Any other cut is undone, so that the replica has
- * everything that was ever noted of it.
+ * <p>Entries written after a truncation are considered durable only once the truncation is fsynced
+ * (see {@link JournalSyncer}). A truncation followed by new entries is completed. Any other is
+ * rolled back, so that the replica has every entry that an ack watermark may refer to.
  */
 final class TruncationRecovery {
   private static final Logger LOG = LoggerFactory.getLogger(TruncationRecovery.class);
 
   private TruncationRecovery() {}
 
-  /** Finishes or undoes the cut. One owner at a time. May be interrupted anywhere and repeated. */
-  static void settle(Disk disk, JournalRepair mender, Path journal) throws IOException {
+  /**
+   * Completes or rolls back an interrupted truncation. Safe to repeat after a crash at any point.
+   * Requires exclusive access to the journal.
+   */
+  static void recover(Disk disk, JournalRepair repair, Path journal) throws IOException {
     List<JournalFile> segments = JournalFile.list(disk, journal);
-    int newestClosed = segments.size() - 1;
-    while (newestClosed >= 0 && segments.get(newestClosed).isOpen()) {
-      newestClosed--;
+    int lastClosed = segments.size() - 1;
+    while (lastClosed >= 0 && segments.get(lastClosed).isOpen()) {
+      lastClosed--;
     }
-    if (newestClosed < 0) {
+    if (lastClosed < 0) {
       return;
     }
-    JournalFile segment = segments.get(newestClosed);
-    SegmentWalk walk = SegmentWalk.of(disk, segment);
-    if (walk.next() <= segment.last() + 1) {
+    JournalFile segment = segments.get(lastClosed);
+    SegmentScanner scanner = SegmentScanner.scan(disk, segment);
+    if (scanner.nextIndex() <= segment.lastIndex() + 1) {
       return;
     }
-    List<JournalFile> behind = segments.subList(newestClosed + 1, segments.size());
-    boolean isFollowed = false;
-    for (JournalFile each : behind) {
-      isFollowed |= SegmentWalk.of(disk, each).last().isPresent();
+    List<JournalFile> laterSegments = segments.subList(lastClosed + 1, segments.size());
+    boolean hasLaterEntries = false;
+    for (JournalFile laterSegment : laterSegments) {
+      hasLaterEntries |= SegmentScanner.scan(disk, laterSegment).lastEntry().isPresent();
     }
     LOG.warn(
-        "journal was being cut when the power went: file={} end={}; the cut is {}",
+        "journal truncation was interrupted by a power failure: file={} lastIndex={}"
+            + " truncation={}",
         segment.path(),
-        walk.next() - 1,
-        isFollowed ? "finished" : "undone");
-    if (isFollowed) {
+        scanner.nextIndex() - 1,
+        hasLaterEntries ? "finished" : "undone");
+    if (hasLaterEntries) {
       try (DiskFile file = disk.open(segment.path(), OpenMode.READ_WRITE)) {
-        file.truncate(walk.namedEndPosition());
+        file.truncate(scanner.declaredEndPosition());
         file.force();
       }
     } else {
-      mender.setAside(behind);
+      repair.quarantine(laterSegments);
       disk.rename(
-          segment.path(), journal.resolve(JournalFile.name(segment.first(), walk.next() - 1)));
+          segment.path(),
+          journal.resolve(JournalFile.name(segment.firstIndex(), scanner.nextIndex() - 1)));
       disk.forceDirectory(journal);
     }
   }

@@ -20,47 +20,52 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ratis' file {@code raft-meta}, which holds the newest term and the replica's vote in that term.
- * The file has no checksum of its own; the broker's note holds one. Stateless.
+ * Reads and repairs the Ratis file {@code raft-meta}, which stores the current term and the
+ * replica's vote in that term. The file has no checksum, so one is stored in the ack watermark.
+ * Stateless.
  *
- * <p>A replica must never vote twice in a term. A replica whose file is in doubt moves to a term
- * above all terms in which it can have voted. It has no vote there yet.
+ * <p>A replica must never vote twice in a term (Raft paper, section 5.2). If the file cannot be
+ * trusted, the replica advances to a term higher than any in which it may have voted.
  */
 public final class VoteFile {
   private static final Logger LOG = LoggerFactory.getLogger(VoteFile.class);
   public static final String NAME = "raft-meta";
-  private static final String CONFIGURATION = "raft-meta.conf";
+  private static final String CONFIGURATION_NAME = "raft-meta.conf";
 
-  /** The most terms that a file may be ahead of all known terms. A higher term means damage. */
-  private static final long MOST_AHEAD = 1_000;
+  /**
+   * Maximum by which the file's term may exceed all known terms. A higher term indicates
+   * corruption.
+   */
+  private static final long MAX_TERMS_AHEAD = 1_000;
 
   private VoteFile() {}
 
   /**
-   * The content of the file.
+   * The checksum and term of a vote file.
    *
-   * @param sum a sum over all bytes of the file
-   * @param term the newest term; empty if Ratis could not read the file
+   * @param checksum the file length in the upper 32 bits and the CRC32C of its contents in the
+   *     lower 32 bits
+   * @param term the current term, or empty if Ratis would fail to parse the file
    */
-  public record Read(long sum, OptionalLong term) {}
+  public record Summary(long checksum, OptionalLong term) {}
 
   /** Reads the file. Returns empty if it does not exist. */
-  public static Optional<Read> read(Disk disk, Path journal) throws IOException {
+  public static Optional<Summary> read(Disk disk, Path journal) throws IOException {
     byte[] bytes;
     try {
       bytes = disk.readAll(journal.resolve(NAME));
     } catch (NoSuchFileException e) {
       return Optional.empty();
     }
-    CRC32C checksum = new CRC32C();
-    checksum.update(bytes);
-    long sum = (long) bytes.length << Integer.SIZE | checksum.getValue();
-    return Optional.of(new Read(sum, term(bytes)));
+    CRC32C crc = new CRC32C();
+    crc.update(bytes);
+    long checksum = (long) bytes.length << Integer.SIZE | crc.getValue();
+    return Optional.of(new Summary(checksum, term(bytes)));
   }
 
-  /** Returns the newest term; empty if the file is missing or Ratis could not read it. */
+  /** Returns the current term, or empty if the file is missing or Ratis would fail to parse it. */
   public static OptionalLong term(Disk disk, Path journal) throws IOException {
-    return read(disk, journal).map(Read::term).orElse(OptionalLong.empty());
+    return read(disk, journal).map(Summary::term).orElse(OptionalLong.empty());
   }
 
   private static OptionalLong term(byte[] bytes) {
@@ -77,75 +82,80 @@ public final class VoteFile {
   }
 
   /**
-   * Makes sure that the replica will not vote twice in a term. A file that is in doubt is replaced
-   * by one with a term above all others and no vote.
+   * Ensures that the replica cannot vote twice in a term. A missing or untrusted file is replaced
+   * with one that has no vote and a term higher than all known terms.
    *
-   * <p>A file that is newer than its note is not in doubt. A note is written shortly after its
-   * vote, and a process may end in between.
+   * <p>A file with a plausibly higher term than the watermark is trusted, because the watermark is
+   * written shortly after a vote and the process may crash in between.
    *
-   * @param note the broker's note of the group
-   * @param newestTerm the newest term that anybody here knows of, the journal included
+   * @param watermark the broker's ack watermark for the group
+   * @param latestTerm the highest term known in this process, including the terms in the journal
    */
-  public static void mend(Disk disk, Path journal, AckWatermark note, long newestTerm)
+  public static void repair(Disk disk, Path journal, AckWatermark watermark, long latestTerm)
       throws IOException {
-    Optional<Read> found = read(disk, journal);
-    long term = found.flatMap(read -> read.term().stream().boxed().findAny()).orElse(-1L);
-    boolean newer = term > note.term() && term <= Math.max(newestTerm, note.term()) + MOST_AHEAD;
-    boolean asNoted =
-        found.isPresent()
-            && (note.voteSum().isEmpty() || note.voteSum().getAsLong() == found.get().sum());
-    if (term >= 0 && (newer || asNoted)) {
+    Optional<Summary> vote = read(disk, journal);
+    long term = vote.flatMap(summary -> summary.term().stream().boxed().findAny()).orElse(-1L);
+    boolean newerThanWatermark =
+        term > watermark.term() && term <= Math.max(latestTerm, watermark.term()) + MAX_TERMS_AHEAD;
+    boolean matchesWatermark =
+        vote.isPresent()
+            && (watermark.voteChecksum().isEmpty()
+                || watermark.voteChecksum().getAsLong() == vote.get().checksum());
+    if (term >= 0 && (newerThanWatermark || matchesWatermark)) {
       return;
     }
-    long plausible = term <= Math.max(newestTerm, note.term()) + MOST_AHEAD ? term : -1;
-    long safe = Math.max(Math.max(newestTerm, note.term()), plausible) + 1;
+    long plausibleTerm =
+        term <= Math.max(latestTerm, watermark.term()) + MAX_TERMS_AHEAD ? term : -1;
+    long safeTerm = Math.max(Math.max(latestTerm, watermark.term()), plausibleTerm) + 1;
     LOG.warn(
-        "raft-meta is {}, mended: path={} term={} noted={} newTerm={}",
-        found.isEmpty() ? "missing" : "damaged",
+        "raft-meta is {}, repairing it: path={} term={} watermarkTerm={} newTerm={}",
+        vote.isEmpty() ? "missing" : "damaged",
         journal.resolve(NAME),
         term,
-        note.term(),
-        safe);
+        watermark.term(),
+        safeTerm);
     disk.createDirectories(journal);
-    writeUnvoted(disk, journal, safe);
+    writeUnvoted(disk, journal, safeTerm);
     disk.forceDirectory(journal.getParent());
   }
 
-  /** Writes the file of a replica that has not voted in this term. */
+  /** Durably writes a vote file with the given term and no vote. */
   public static void writeUnvoted(Disk disk, Path journal, long term) throws IOException {
     disk.writeDurably(
         journal.resolve(NAME), ("term=" + term + "\nvotedFor=\n").getBytes(StandardCharsets.UTF_8));
   }
 
   /**
-   * Sets the configuration file aside if it does not name exactly these members, with equal
-   * priorities. A group's configuration never changes.
+   * Quarantines the configuration file unless it lists exactly the given members with equal
+   * priorities. A group's configuration never changes, so any difference indicates corruption.
    *
-   * @param lastIndex the last index of the journal; the configuration's entry cannot lie above it
+   * @param lastIndex the last journal index, which the index of the configuration entry must not
+   *     exceed
    */
-  public static void mendConfiguration(Disk disk, Path journal, Set<String> members, long lastIndex)
-      throws IOException {
-    Path path = journal.resolve(CONFIGURATION);
+  public static void repairConfiguration(
+      Disk disk, Path journal, Set<String> members, long lastIndex) throws IOException {
+    Path path = journal.resolve(CONFIGURATION_NAME);
     if (!disk.exists(path)) {
       return;
     }
-    Set<String> named = new HashSet<>();
+    Set<String> configuredMembers = new HashSet<>();
     try {
       LogEntryProto entry = LogEntryProto.parseFrom(disk.readAll(path));
-      RaftConfigurationProto found = entry.getConfigurationEntry();
-      boolean plain = found.getOldPeersCount() == 0 && found.getListenersCount() == 0;
-      if (plain && entry.getIndex() <= lastIndex) {
-        for (RaftPeerProto peer : found.getPeersList()) {
-          named.add(peer.getPriority() == 0 ? peer.getId().toStringUtf8() : "");
+      RaftConfigurationProto configuration = entry.getConfigurationEntry();
+      boolean hasOnlyCurrentVoters =
+          configuration.getOldPeersCount() == 0 && configuration.getListenersCount() == 0;
+      if (hasOnlyCurrentVoters && entry.getIndex() <= lastIndex) {
+        for (RaftPeerProto peer : configuration.getPeersList()) {
+          configuredMembers.add(peer.getPriority() == 0 ? peer.getId().toStringUtf8() : "");
         }
       }
     } catch (InvalidProtocolBufferException e) {
-      named.clear();
+      configuredMembers.clear();
     }
-    if (!named.equals(members)) {
-      Path aside = path.resolveSibling(CONFIGURATION + ".damaged");
-      LOG.warn("raft-meta.conf is damaged, set aside: path={} to={}", path, aside);
-      disk.rename(path, aside);
+    if (!configuredMembers.equals(members)) {
+      Path quarantinePath = path.resolveSibling(CONFIGURATION_NAME + ".damaged");
+      LOG.warn("quarantining corrupt raft-meta.conf: path={} to={}", path, quarantinePath);
+      disk.rename(path, quarantinePath);
       disk.forceDirectory(journal);
     }
   }

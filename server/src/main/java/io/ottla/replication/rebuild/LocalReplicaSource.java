@@ -13,19 +13,22 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A source in the same process, which reads the other broker's files. One owner at a time. */
+/**
+ * A rebuild source that directly reads the files of another broker in this process. Not
+ * thread-safe.
+ */
 public final class LocalReplicaSource implements ReplicaSource {
   private static final Logger LOG = LoggerFactory.getLogger(LocalReplicaSource.class);
 
-  private final RaftBrokerConfig source;
+  private final RaftBrokerConfig sourceConfig;
   private final Checkpoint checkpoint;
   private final IoScheduler.IoTask unpin;
-  private @Nullable PinnedFile opened;
-  private @Nullable DiskFile file;
+  private @Nullable PinnedFile currentFile;
+  private @Nullable DiskFile handle;
 
   public LocalReplicaSource(
-      RaftBrokerConfig source, Checkpoint checkpoint, IoScheduler.IoTask unpin) {
-    this.source = source;
+      RaftBrokerConfig sourceConfig, Checkpoint checkpoint, IoScheduler.IoTask unpin) {
+    this.sourceConfig = sourceConfig;
     this.checkpoint = checkpoint;
     this.unpin = unpin;
   }
@@ -37,26 +40,27 @@ public final class LocalReplicaSource implements ReplicaSource {
 
   @Override
   public int brokerId() {
-    return source.brokerId();
+    return sourceConfig.brokerId();
   }
 
   @Override
-  public int read(PinnedFile wanted, ByteBuffer target, long positionBytes) throws IOException {
-    DiskFile from = file;
-    if (from == null || !wanted.equals(opened)) {
+  public int read(PinnedFile file, ByteBuffer target, long positionBytes) throws IOException {
+    DiskFile input = handle;
+    if (input == null || !file.equals(currentFile)) {
       closeFile();
-      from = source.disk().open(source.directory().resolve(wanted.path()), OpenMode.READ);
-      file = from;
-      opened = wanted;
+      input =
+          sourceConfig.disk().open(sourceConfig.directory().resolve(file.path()), OpenMode.READ);
+      handle = input;
+      currentFile = file;
     }
-    return from.read(target, positionBytes);
+    return input.read(target, positionBytes);
   }
 
   private void closeFile() throws IOException {
-    if (file != null) {
-      file.close();
-      file = null;
-      opened = null;
+    if (handle != null) {
+      handle.close();
+      handle = null;
+      currentFile = null;
     }
   }
 
@@ -66,8 +70,8 @@ public final class LocalReplicaSource implements ReplicaSource {
       closeFile();
       unpin.run();
     } catch (IOException e) {
-      // Its broker has ended, so nothing is pinned any more.
-      LOG.debug("source did not close cleanly: broker={}", source.brokerId(), e);
+      // The source broker has terminated, so the checkpoint is no longer pinned.
+      LOG.debug("failed to close rebuild source: broker={}", sourceConfig.brokerId(), e);
     }
   }
 }

@@ -10,18 +10,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** The threads of a broker's rebuilds, one at a time for each group. Thread-safe. */
+/** Runs a broker's rebuilds, with at most one thread per group. Thread-safe. */
 final class RebuildThreads {
-  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-  private static final long CATCH_UP_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long CATCH_UP_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  private final Map<Integer, Thread> running = new HashMap<>();
+  private final Map<Integer, Thread> threadsByGroup = new HashMap<>();
 
-  /**
-   * Starts a rebuild on a thread of its own. Does nothing if the group is being rebuilt already.
-   */
+  /** Starts a rebuild on a new thread, unless one is already running for the group. */
   synchronized void start(int brokerId, int group, Runnable rebuild) {
-    if (!running.containsKey(group)) {
+    if (!threadsByGroup.containsKey(group)) {
       Thread thread =
           Thread.ofPlatform()
               .daemon()
@@ -31,32 +29,32 @@ final class RebuildThreads {
                     try {
                       rebuild.run();
                     } finally {
-                      forget(group);
+                      unregister(group);
                     }
                   });
-      running.put(group, thread);
+      threadsByGroup.put(group, thread);
       try {
         thread.start();
       } catch (Throwable e) {
-        running.remove(group);
+        threadsByGroup.remove(group);
         throw e;
       }
     }
   }
 
   synchronized boolean isRunning(int group) {
-    return running.containsKey(group);
+    return threadsByGroup.containsKey(group);
   }
 
-  private synchronized void forget(int group) {
-    running.remove(group);
+  private synchronized void unregister(int group) {
+    threadsByGroup.remove(group);
   }
 
-  /** Waits until all rebuilds have noticed the broker's end and have stopped. */
+  /** Waits for all rebuild threads to exit, which they do once the broker has terminated. */
   void join() {
     List<Thread> threads;
     synchronized (this) {
-      threads = List.copyOf(running.values());
+      threads = List.copyOf(threadsByGroup.values());
     }
     for (Thread thread : threads) {
       if (thread != Thread.currentThread()) {
@@ -65,41 +63,41 @@ final class RebuildThreads {
     }
   }
 
-  /** Returns the pauses between the tries of one rebuild. */
-  Pauses pauses(Duration longest) {
-    return new Pauses(longest.toNanos());
+  /** Creates a backoff for the retries of one rebuild. */
+  Backoff newBackoff(Duration maxDelay) {
+    return new Backoff(maxDelay.toNanos());
   }
 
-  /** Waits for a rebuilt replica to catch up, but only for some seconds. */
-  void await(BooleanSupplier done) {
-    await(done, CATCH_UP_NANOS);
+  /** Waits for a rebuilt replica to catch up, for at most {@link #CATCH_UP_TIMEOUT_NANOS}. */
+  void awaitCatchUp(BooleanSupplier condition) {
+    await(condition, CATCH_UP_TIMEOUT_NANOS);
   }
 
-  private void await(BooleanSupplier done, long mostNanos) {
+  private void await(BooleanSupplier condition, long timeoutNanos) {
     long startedNanos = System.nanoTime();
-    long leftNanos = mostNanos;
-    while (!done.getAsBoolean() && leftNanos > 0) {
-      LockSupport.parkNanos(this, Math.min(leftNanos, PAUSE_NANOS));
-      leftNanos = mostNanos - (System.nanoTime() - startedNanos);
+    long remainingNanos = timeoutNanos;
+    while (!condition.getAsBoolean() && remainingNanos > 0) {
+      LockSupport.parkNanos(this, Math.min(remainingNanos, POLL_INTERVAL_NANOS));
+      remainingNanos = timeoutNanos - (System.nanoTime() - startedNanos);
     }
   }
 
-  /** Pauses that double up to a longest one. One owner. */
-  final class Pauses {
-    private final long longestNanos;
-    private long nanos = PAUSE_NANOS;
+  /** Capped exponential backoff with jitter. Not thread-safe. */
+  final class Backoff {
+    private final long maxDelayNanos;
+    private long delayNanos = POLL_INTERVAL_NANOS;
 
-    private Pauses(long longestNanos) {
-      this.longestNanos = longestNanos;
+    private Backoff(long maxDelayNanos) {
+      this.maxDelayNanos = maxDelayNanos;
     }
 
     /**
-     * Waits for a random time between half the current pause and the whole, then doubles the pause.
-     * Ends early if {@code ended} says so.
+     * Sleeps for a random time between 50% and 100% of the current delay, then doubles the delay.
+     * Returns early if cancelled.
      */
-    void next(BooleanSupplier ended) {
-      await(ended, ThreadLocalRandom.current().nextLong(nanos / 2, nanos + 1));
-      nanos = Math.min(nanos * 2, longestNanos);
+    void sleep(BooleanSupplier isCancelled) {
+      await(isCancelled, ThreadLocalRandom.current().nextLong(delayNanos / 2, delayNanos + 1));
+      delayNanos = Math.min(delayNanos * 2, maxDelayNanos);
     }
   }
 }

@@ -6,36 +6,38 @@ import io.ottla.replication.api.CheckpointStore;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaFiles;
 import io.ottla.replication.journal.AckWatermarks;
-import io.ottla.replication.journal.JournalNames;
+import io.ottla.replication.journal.JournalSyncer;
 import io.ottla.replication.journal.VoteFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
 
 /**
- * Writes the replicas of a new broker whose groups begin with a state. They look as if they were
- * just rebuilt. Stateless.
+ * Creates the replicas of a new broker whose groups start from existing state. On disk, they look
+ * like freshly rebuilt replicas. Stateless.
  */
 public final class ReplicaBootstrap {
   private ReplicaBootstrap() {}
 
   /**
-   * Writes the replicas durably. All members of a group must get the same state at the same place,
-   * and each only once.
+   * Durably writes the replicas. Every member of a group must be bootstrapped exactly once, with
+   * the same state, term and index.
    *
-   * @param broker the broker's directory, which has the checkpoints' files already
+   * @param brokerDirectory the broker directory, which must already contain the files that the
+   *     checkpoints reference
    */
-  public static void write(Disk disk, Path broker, int brokerId, Map<GroupSpec, Checkpoint> first)
+  public static void write(
+      Disk disk, Path brokerDirectory, int brokerId, Map<GroupSpec, Checkpoint> initialCheckpoints)
       throws IOException {
-    try (AckWatermarks notes = AckWatermarks.open(disk, broker, brokerId)) {
-      for (Map.Entry<GroupSpec, Checkpoint> each : first.entrySet()) {
-        ReplicaFiles files = new ReplicaFiles(broker, each.getKey());
-        Checkpoint checkpoint = each.getValue();
+    try (AckWatermarks watermarks = AckWatermarks.open(disk, brokerDirectory, brokerId)) {
+      for (Map.Entry<GroupSpec, Checkpoint> entry : initialCheckpoints.entrySet()) {
+        ReplicaFiles files = new ReplicaFiles(brokerDirectory, entry.getKey());
+        Checkpoint checkpoint = entry.getValue();
         new CheckpointStore(disk, files.checkpoints(), checkpoint.group()).write(checkpoint);
         disk.createDirectories(files.journal());
         VoteFile.writeUnvoted(disk, files.journal(), checkpoint.term());
-        JournalNames.forcePlace(disk, files.journal());
-        notes.rebuilt(checkpoint.group(), checkpoint.place());
+        JournalSyncer.syncDirectories(disk, files.journal());
+        watermarks.recordRebuild(checkpoint.group(), checkpoint.termIndex());
       }
     }
   }

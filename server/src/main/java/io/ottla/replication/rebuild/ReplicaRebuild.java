@@ -9,7 +9,7 @@ import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaFiles;
 import io.ottla.replication.api.ReplicatedState.PinnedFile;
 import io.ottla.replication.journal.AckWatermarks;
-import io.ottla.replication.journal.JournalNames;
+import io.ottla.replication.journal.JournalSyncer;
 import io.ottla.replication.journal.TruncationMarker;
 import io.ottla.replication.journal.VoteFile;
 import io.ottla.replication.transport.RaftBrokerConfig;
@@ -30,130 +30,142 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replaces one replica's files by a copy of another replica. The work may be interrupted and
- * resumed. One owner at a time. The replica is closed while the copy takes its place.
+ * Replaces a replica's files with a copy of another replica. The copy is staged, committed and then
+ * installed, and installation resumes after a crash. The replica must be closed during
+ * installation. Not thread-safe.
  *
  * <h2>On disk</h2>
  *
  * <pre>{@code
- * rebuild/<group>/files/…       what the checkpoint names, forced
- * rebuild/<group>/checkpoint    the source's, with the places of the files here
- * rebuild/<group>/raft-meta     only if the replica's own is lost
- * rebuild/<group>/ready         written last: from here on the copy wins, also after a crash;
- *                               holds the directories to remove, one per line, and in the last
- *                               line '#' and the crc32c of those before it, in hex
+ * rebuild/<group>/files/…      fsynced copies of the files that the checkpoint references
+ * rebuild/<group>/checkpoint   the source's checkpoint, with file paths mapped to this broker
+ * rebuild/<group>/raft-meta    present only if the replica has lost its own
+ * rebuild/<group>/ready        commit marker, written last. Lists the directories to delete,
+ *                              one per line, followed by a line with '#' and the crc32c of
+ *                              the preceding lines in hex
  * }</pre>
  *
- * Each later step may be done twice. The replica keeps its {@code raft-meta}, so that it remembers
- * its vote. If that file is lost or damaged, too, the copy brings one with a vote for the replica
- * itself in the newest term.
+ * Every step after the commit is idempotent. The replica retains its {@code raft-meta} and thus its
+ * vote. If that file is also missing or corrupt, it is replaced with one in which the replica has
+ * voted for itself in the latest term.
  *
- * <p>At each moment, the disk holds the journal with its checkpoint, or the copy's checkpoint. The
- * files of the copy's checkpoint are in their places or still in the copy. A replica that has
- * neither would look like a fresh one, and would vote. All names that lead to a complete copy are
- * forced before anything is removed.
+ * <p>Invariant: the disk always holds either the old journal and checkpoint, or the copied
+ * checkpoint with each of its files staged or installed. A replica with neither would be mistaken
+ * for a new one and would vote. All directories leading to a committed copy are fsynced before
+ * anything is deleted.
  */
 public final class ReplicaRebuild {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaRebuild.class);
 
   private final Disk disk;
   private final ReplicaFiles files;
-  private final Path side;
-  private final Noted noted;
+  private final Path stagingDirectory;
+  private final WatermarkRecorder watermarkRecorder;
 
-  /** The place for each directory of the last copy, by its path at the source. */
-  private final Map<Path, Path> places = new HashMap<>();
+  /** Maps each source directory of the most recent copy to its destination on this broker. */
+  private final Map<Path, Path> targetDirectories = new HashMap<>();
 
-  private FileCheck copiedWith = FileCheck.NONE;
+  private FileCheck fileCheck = FileCheck.NONE;
 
-  /** Durably notes that a replica has acked exactly what a checkpoint holds. */
+  /** Durably resets a replica's ack watermark to a checkpoint. */
   @FunctionalInterface
-  public interface Noted {
-    void rebuiltAt(TermIndex checkpoint) throws IOException;
+  public interface WatermarkRecorder {
+    void recordRebuild(TermIndex checkpoint) throws IOException;
   }
 
-  public ReplicaRebuild(Disk disk, ReplicaFiles files, Noted noted) {
+  public ReplicaRebuild(Disk disk, ReplicaFiles files, WatermarkRecorder watermarkRecorder) {
     this.disk = disk;
-    this.noted = noted;
+    this.watermarkRecorder = watermarkRecorder;
     this.files = files;
-    this.side = files.rebuild();
+    this.stagingDirectory = files.rebuild();
   }
 
   /**
-   * Puts the complete copies in place that a broker's last run has left. Must be done before any of
-   * its replicas runs, because one could take the name of an arriving directory.
+   * Installs the committed copies left by the broker's previous run. Must be called before any
+   * replica starts, because a running replica could take the name of a destination directory.
    */
-  public static void finishAll(RaftBrokerConfig config, AckWatermarks notes) throws IOException {
+  public static void finishAll(RaftBrokerConfig config, AckWatermarks watermarks)
+      throws IOException {
     for (GroupSpec spec : config.network().groupsOf(config.brokerId())) {
       ReplicaFiles files = new ReplicaFiles(config.directory(), spec);
-      new ReplicaRebuild(config.disk(), files, at -> notes.rebuilt(spec.id(), at)).finish();
+      new ReplicaRebuild(
+              config.disk(), files, checkpoint -> watermarks.recordRebuild(spec.id(), checkpoint))
+          .finish();
     }
   }
 
-  private Path ready() {
-    return side.resolve("ready");
+  private Path readyMarker() {
+    return stagingDirectory.resolve("ready");
   }
 
-  private Path copies() {
-    return side.resolve("files");
+  private Path stagedFiles() {
+    return stagingDirectory.resolve("files");
   }
 
   /**
-   * Copies everything aside. The copy does not count before it is {@link #complete}.
+   * Copies the source into the staging directory. The copy has no effect until {@link #commit}.
    *
-   * @param check judges each copied file, and decides where it goes
-   * @param abandoned returns whether to give up; asked between chunks
+   * @param check verifies each copied file and chooses its destination
+   * @param isCancelled polled between chunks; true cancels the copy
    */
-  void copy(ReplicaSource source, FileCheck check, BooleanSupplier abandoned) throws IOException {
-    if (disk.exists(ready())) {
-      throw new IllegalStateException("a complete copy waits to take its place: " + side);
+  void copy(ReplicaSource source, FileCheck check, BooleanSupplier isCancelled) throws IOException {
+    if (disk.exists(readyMarker())) {
+      throw new IllegalStateException(
+          "a committed copy is waiting to be installed: " + stagingDirectory);
     }
-    disk.deleteTree(side);
-    disk.createDirectories(copies());
+    disk.deleteTree(stagingDirectory);
+    disk.createDirectories(stagedFiles());
     TreeSet<Path> directories = new TreeSet<>();
-    places.clear();
-    copiedWith = check;
-    List<PinnedFile> placed = new ArrayList<>();
+    targetDirectories.clear();
+    fileCheck = check;
+    List<PinnedFile> relocatedFiles = new ArrayList<>();
     for (PinnedFile file : source.checkpoint().files()) {
-      Path directory = placeFor(file.path().getParent());
-      Path place = directory.resolve(file.path().getFileName());
-      placed.add(new PinnedFile(place, file.lengthBytes()));
-      Path target = copies().resolve(place);
+      Path directory = targetDirectory(file.path().getParent());
+      Path relativePath = directory.resolve(file.path().getFileName());
+      relocatedFiles.add(new PinnedFile(relativePath, file.lengthBytes()));
+      Path target = stagedFiles().resolve(relativePath);
       disk.createDirectories(target.getParent());
       FileCopy.copy(
           disk,
           (chunk, position) -> source.read(file, chunk, position),
           file.lengthBytes(),
           target,
-          abandoned);
-      check.copied(file, target);
-      for (Path parent = target.getParent(); parent.startsWith(side); parent = parent.getParent()) {
+          isCancelled);
+      check.verifyCopy(file, target);
+      for (Path parent = target.getParent();
+          parent.startsWith(stagingDirectory);
+          parent = parent.getParent()) {
         directories.add(parent);
       }
     }
     for (Path directory : directories.descendingSet()) {
       disk.forceDirectory(directory);
     }
-    disk.writeDurably(side.resolve("checkpoint"), source.checkpoint().withFiles(placed).toBytes());
-  }
-
-  /** Asks once for each directory, as another answer would split its files over two places. */
-  private Path placeFor(Path directory) throws IOException {
-    Path place = places.get(directory);
-    if (place == null) {
-      place = copiedWith.place(directory);
-      places.put(directory, place);
-    }
-    return place;
+    disk.writeDurably(
+        stagingDirectory.resolve("checkpoint"),
+        source.checkpoint().withFiles(relocatedFiles).toBytes());
   }
 
   /**
-   * Returns whether the copy may still go to its chosen places. A replica that was not closed
-   * during the copy may have given up a name since.
+   * Resolves each destination only once, since a different result would split a directory's files
+   * across two locations.
    */
-  boolean keepsItsPlaces() throws IOException {
-    for (Map.Entry<Path, Path> each : places.entrySet()) {
-      if (!copiedWith.place(each.getKey()).equals(each.getValue())) {
+  private Path targetDirectory(Path directory) throws IOException {
+    Path target = targetDirectories.get(directory);
+    if (target == null) {
+      target = fileCheck.targetDirectory(directory);
+      targetDirectories.put(directory, target);
+    }
+    return target;
+  }
+
+  /**
+   * Returns whether the chosen destinations are still valid. A replica that kept running during the
+   * copy may have released a directory name in the meantime.
+   */
+  boolean areTargetsUnchanged() throws IOException {
+    for (Map.Entry<Path, Path> entry : targetDirectories.entrySet()) {
+      if (!fileCheck.targetDirectory(entry.getKey()).equals(entry.getValue())) {
         return false;
       }
     }
@@ -161,101 +173,111 @@ public final class ReplicaRebuild {
   }
 
   /**
-   * Makes the copy win from now on, even after a crash. The replica's own files stay untouched
-   * until {@link #finish}.
+   * Commits the staged copy, so that it will be installed even after a crash. The replica's files
+   * are not modified until {@link #finish}.
    *
-   * @param owned the replica's directories that are removed when the copy takes its place
-   * @param term a term in which the replica has voted for nobody else; used if its vote is lost
-   * @param self the replica's own name; after a vote for itself, it votes for nobody else in that
-   *     term
+   * @param ownedDirectories the replica's directories, which are deleted on installation
+   * @param term a term in which the replica has not voted for another member; used if its vote file
+   *     is lost
+   * @param localPeerId the replica's peer id; a vote for itself prevents it from voting for another
+   *     member in that term
    */
-  void complete(List<Path> owned, long term, String self) throws IOException {
+  void commit(List<Path> ownedDirectories, long term, String localPeerId) throws IOException {
     if (VoteFile.term(disk, files.journal()).isEmpty()) {
-      String meta = "term=" + term + "\nvotedFor=" + self + "\n";
-      disk.writeDurably(side.resolve(VoteFile.NAME), meta.getBytes(StandardCharsets.UTF_8));
+      String meta = "term=" + term + "\nvotedFor=" + localPeerId + "\n";
+      disk.writeDurably(
+          stagingDirectory.resolve(VoteFile.NAME), meta.getBytes(StandardCharsets.UTF_8));
     }
-    // Forces all names that lead to the copy, before any of the replica's files may go.
-    disk.forceDirectory(side);
-    disk.forceDirectory(side.getParent());
-    disk.forceDirectory(files.broker());
-    String lines = String.join("\n", owned.stream().map(Path::toString).toList());
-    disk.writeDurably(ready(), (lines + "\n" + sumLine(lines)).getBytes(StandardCharsets.UTF_8));
+    // Fsync all directories leading to the copy before any of the replica's files can be deleted.
+    disk.forceDirectory(stagingDirectory);
+    disk.forceDirectory(stagingDirectory.getParent());
+    disk.forceDirectory(files.brokerDirectory());
+    String lines = String.join("\n", ownedDirectories.stream().map(Path::toString).toList());
+    disk.writeDurably(
+        readyMarker(), (lines + "\n" + checksumLine(lines)).getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Returns whether the replica still has the file with its vote. */
+  /** Returns whether the replica still has a readable vote file. */
   boolean hasVote() throws IOException {
     return VoteFile.term(disk, files.journal()).isPresent();
   }
 
-  private static String sumLine(String lines) {
+  private static String checksumLine(String lines) {
     CRC32C checksum = new CRC32C();
     checksum.update(lines.getBytes(StandardCharsets.UTF_8));
     return "#" + Long.toHexString(checksum.getValue());
   }
 
-  /** Gives up a copy that is not complete. */
+  /** Deletes an uncommitted copy. */
   void discard() throws IOException {
-    if (disk.exists(ready())) {
-      throw new IllegalStateException("a complete copy waits to take its place: " + side);
+    if (disk.exists(readyMarker())) {
+      throw new IllegalStateException(
+          "a committed copy is waiting to be installed: " + stagingDirectory);
     }
-    disk.deleteTree(side);
+    disk.deleteTree(stagingDirectory);
   }
 
   /**
-   * Puts a complete copy in the replica's place. Without a complete copy, only removes leftovers. A
-   * copy that has been damaged since is discarded; the replica's own remaining files must then be
-   * judged.
+   * Installs the committed copy, or just cleans up the staging directory if there is none. A copy
+   * that was damaged after its commit is discarded, and the replica's remaining files must then be
+   * validated.
    *
-   * @return whether a copy has taken the place
+   * @return whether a copy was installed
    */
   public boolean finish() throws IOException {
-    if (!disk.exists(ready())) {
-      disk.deleteTree(side);
+    if (!disk.exists(readyMarker())) {
+      disk.deleteTree(stagingDirectory);
       return false;
     }
-    Optional<Checkpoint> copied =
-        Checkpoint.parse(files.spec().id(), readIfThere(side.resolve("checkpoint")));
-    Optional<List<Path>> owned = readOwned();
-    if (copied.isEmpty() || owned.isEmpty() || !isWhole(copied.get())) {
+    Optional<Checkpoint> checkpoint =
+        Checkpoint.parse(files.spec().id(), readIfExists(stagingDirectory.resolve("checkpoint")));
+    Optional<List<Path>> ownedDirectories = readOwnedDirectories();
+    if (checkpoint.isEmpty() || ownedDirectories.isEmpty() || !hasAllFiles(checkpoint.get())) {
       LOG.error(
-          "copy of a replica is damaged, what was there before it stays: group={} path={}",
+          "staged replica copy is damaged, retaining the existing files: group={} path={}",
           files.spec().number(),
-          side);
-      forgetCopy();
+          stagingDirectory);
+      deleteStaging();
       return false;
     }
-    takePlace(copied.get(), owned.get());
-    LOG.info("replica rebuilt: group={} at={}", files.spec().number(), copied.get().place());
+    install(checkpoint.get(), ownedDirectories.get());
+    LOG.info(
+        "replica rebuilt: group={} at={}", files.spec().number(), checkpoint.get().termIndex());
     return true;
   }
 
-  private byte[] readIfThere(Path path) throws IOException {
+  private byte[] readIfExists(Path path) throws IOException {
     return disk.exists(path) ? disk.readAll(path) : new byte[0];
   }
 
-  /** Returns the directories to remove; empty if the list is damaged. */
-  private Optional<List<Path>> readOwned() throws IOException {
-    String text = new String(disk.readAll(ready()), StandardCharsets.UTF_8);
-    int sumAt = text.lastIndexOf('#');
-    String lines = sumAt < 1 ? text : text.substring(0, sumAt - 1);
-    if (sumAt < 1 || !text.endsWith(sumLine(lines))) {
+  /**
+   * Reads the directories to delete from the commit marker. Returns empty if the marker is corrupt.
+   */
+  private Optional<List<Path>> readOwnedDirectories() throws IOException {
+    String text = new String(disk.readAll(readyMarker()), StandardCharsets.UTF_8);
+    int checksumPosition = text.lastIndexOf('#');
+    String lines = checksumPosition < 1 ? text : text.substring(0, checksumPosition - 1);
+    if (checksumPosition < 1 || !text.endsWith(checksumLine(lines))) {
       return Optional.empty();
     }
-    List<Path> owned = new ArrayList<>();
+    List<Path> ownedDirectories = new ArrayList<>();
     for (String line : lines.lines().toList()) {
       if (!line.isEmpty()) {
-        owned.add(Path.of(line));
+        ownedDirectories.add(Path.of(line));
       }
     }
-    return Optional.of(owned);
+    return Optional.of(ownedDirectories);
   }
 
-  /** Returns whether each file has its full length, either in the copy or already in its place. */
-  private boolean isWhole(Checkpoint checkpoint) throws IOException {
+  /**
+   * Returns whether every file of the checkpoint exists at full length, either staged or already
+   * installed.
+   */
+  private boolean hasAllFiles(Checkpoint checkpoint) throws IOException {
     for (PinnedFile file : checkpoint.files()) {
-      Path copy = copies().resolve(file.path());
-      Path found = disk.exists(copy) ? copy : files.broker().resolve(file.path());
-      if (!disk.exists(found) || disk.sizeBytes(found) < file.lengthBytes()) {
+      Path copy = stagedFiles().resolve(file.path());
+      Path path = disk.exists(copy) ? copy : files.brokerDirectory().resolve(file.path());
+      if (!disk.exists(path) || disk.sizeBytes(path) < file.lengthBytes()) {
         return false;
       }
     }
@@ -263,42 +285,42 @@ public final class ReplicaRebuild {
   }
 
   /**
-   * Moves the copy into place. Each step may be done twice, because power may fail between any two.
+   * Moves the copy into place. Every step is idempotent, because power may fail between any two.
    */
-  private void takePlace(Checkpoint checkpoint, List<Path> owned) throws IOException {
-    // This comes first: from here on, a start that misses a file of this checkpoint finds the
-    // replica lost.
+  private void install(Checkpoint checkpoint, List<Path> ownedDirectories) throws IOException {
+    // Write the checkpoint first. From here on, a restart reports data loss if any of its files is
+    // missing.
     CheckpointStore store = new CheckpointStore(disk, files.checkpoints(), files.spec().id());
     store.write(checkpoint);
     removeJournal();
-    store.keep(checkpoint.index(), checkpoint.index());
-    List<Path> arriving = topDirectories(checkpoint);
-    for (Path directory : owned) {
-      if (!arriving.contains(directory)) {
-        disk.deleteTree(files.broker().resolve(directory));
+    store.retainOnly(checkpoint.index(), checkpoint.index());
+    List<Path> incoming = topLevelDirectories(checkpoint);
+    for (Path directory : ownedDirectories) {
+      if (!incoming.contains(directory)) {
+        disk.deleteTree(files.brokerDirectory().resolve(directory));
       }
     }
-    for (Path directory : arriving) {
-      Path copy = copies().resolve(directory);
-      Path place = files.broker().resolve(directory);
+    for (Path directory : incoming) {
+      Path copy = stagedFiles().resolve(directory);
+      Path target = files.brokerDirectory().resolve(directory);
       if (disk.exists(copy)) {
-        disk.deleteTree(place);
-        disk.createDirectories(place.getParent());
-        disk.rename(copy, place);
+        disk.deleteTree(target);
+        disk.createDirectories(target.getParent());
+        disk.rename(copy, target);
       }
-      disk.forceDirectory(place.getParent());
+      disk.forceDirectory(target.getParent());
     }
-    noted.rebuiltAt(checkpoint.place());
-    forgetCopy();
+    watermarkRecorder.recordRebuild(checkpoint.termIndex());
+    deleteStaging();
   }
 
-  private void forgetCopy() throws IOException {
-    disk.delete(ready());
-    disk.forceDirectory(side);
-    disk.deleteTree(side);
+  private void deleteStaging() throws IOException {
+    disk.delete(readyMarker());
+    disk.forceDirectory(stagingDirectory);
+    disk.deleteTree(stagingDirectory);
   }
 
-  /** Removes the journal's entries, but keeps the replica's vote. */
+  /** Deletes the journal segments but retains the replica's vote. */
   private void removeJournal() throws IOException {
     Path journal = files.journal();
     disk.createDirectories(journal);
@@ -308,25 +330,28 @@ public final class ReplicaRebuild {
         disk.delete(path);
       }
     }
-    Path meta = side.resolve(VoteFile.NAME);
+    Path meta = stagingDirectory.resolve(VoteFile.NAME);
     if (disk.exists(meta)) {
       disk.writeDurably(journal.resolve(VoteFile.NAME), disk.readAll(meta));
     }
     TruncationMarker.remove(disk, journal);
-    JournalNames.forcePlace(disk, journal);
+    JournalSyncer.syncDirectories(disk, journal);
   }
 
-  /** Returns the directories of a checkpoint's files, without directories inside another one. */
-  public static List<Path> topDirectories(Checkpoint checkpoint) {
-    List<Path> tops = new ArrayList<>();
-    TreeSet<Path> all = new TreeSet<>();
-    checkpoint.files().forEach(file -> all.add(file.path().getParent()));
-    for (Path directory : all) {
-      Optional<Path> above = tops.stream().filter(directory::startsWith).findAny();
-      if (above.isEmpty()) {
-        tops.add(directory);
+  /**
+   * Returns the directories that contain a checkpoint's files, omitting those nested in another
+   * returned directory.
+   */
+  public static List<Path> topLevelDirectories(Checkpoint checkpoint) {
+    List<Path> topLevel = new ArrayList<>();
+    TreeSet<Path> directories = new TreeSet<>();
+    checkpoint.files().forEach(file -> directories.add(file.path().getParent()));
+    for (Path directory : directories) {
+      Optional<Path> ancestor = topLevel.stream().filter(directory::startsWith).findAny();
+      if (ancestor.isEmpty()) {
+        topLevel.add(directory);
       }
     }
-    return tops;
+    return topLevel;
   }
 }

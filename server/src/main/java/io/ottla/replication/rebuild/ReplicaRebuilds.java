@@ -5,11 +5,11 @@ import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaFiles;
 import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.journal.AckWatermarks;
-import io.ottla.replication.rebuild.BoundedSource.SourceHangsException;
+import io.ottla.replication.rebuild.TimeLimitedSource.SourceTimeoutException;
 import io.ottla.replication.transport.BrokerLink;
 import io.ottla.replication.transport.RaftBrokerConfig;
 import io.ottla.replication.transport.ReplicaSource;
-import io.ottla.replication.transport.ReplicaSource.Needed;
+import io.ottla.replication.transport.ReplicaSource.Requirement;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -29,248 +29,255 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rebuilds a broker's replicas from the checkpoints of other members, each on a thread of its own.
+ * Rebuilds a broker's replicas from the checkpoints of other members, each on a dedicated thread.
  * Thread-safe.
  *
- * <p>A replica that merely lags behind its leader's purge goes on voting and acknowledging
- * heartbeats while the copy is made. Without it, the leader may have no majority. Such a replica is
- * taken out for the swap only. A replica that has lost something is out from the start.
+ * <p>A replica that only needs entries which its leader has purged continues to vote and
+ * acknowledge heartbeats during the copy, because the leader may depend on it for a majority. It is
+ * stopped only to install the copy. A replica that has lost data is stopped for the entire rebuild.
  *
  * <h2>Failure</h2>
  *
- * A failed copy is made again after growing pauses, from another member if there is one. A source
- * also fails if it does not answer within {@code stalledAfter}. Each such failure doubles this time
- * for the next source. A member whose disk hangs is not asked again before it answers.
+ * A failed copy is retried with exponential backoff, from a different member if possible. Calls to
+ * a source time out after the stall timeout, which doubles for the next source each time it
+ * expires. A member with a hung disk is skipped until its outstanding call returns.
  *
- * <p>Once a copy is complete, only its swap is tried, never another copy. If the swap fails, the
- * broker fails, and its next start finishes the swap.
+ * <p>Once a copy is committed, it is installed rather than copied again. If installation fails, the
+ * broker fails and finishes the installation on its next startup.
  */
 public final class ReplicaRebuilds {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaRebuilds.class);
-  private static final Duration LONGEST_WAIT_FOR_SOURCE = Duration.ofSeconds(1);
-  private static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
-  private static final long LONGEST_PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(10);
-  private static final long COMPLAIN_AFTER_NANOS = TimeUnit.SECONDS.toNanos(10);
-  private static final long COMPLAIN_EVERY_NANOS = TimeUnit.SECONDS.toNanos(60);
+  private static final Duration MAX_SOURCE_BACKOFF = Duration.ofSeconds(1);
+  private static final Duration MAX_RETRY_BACKOFF = Duration.ofSeconds(30);
+  private static final long MAX_SOURCE_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(10);
+  private static final long ERROR_LOG_DELAY_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long ERROR_LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   private final RaftBrokerConfig config;
-  private final ReplicaOwner home;
+  private final ReplicaOwner owner;
   private final RebuildThreads threads = new RebuildThreads();
-  private final AtomicLong begun = new AtomicLong();
-  private final AtomicInteger underWay = new AtomicInteger();
+  private final AtomicLong startedCount = new AtomicLong();
+  private final AtomicInteger inProgressCount = new AtomicInteger();
 
   /** The broker that owns the replicas. */
   public interface ReplicaOwner {
-    /** Takes a replica out of the server. */
-    Unhosted unhost(GroupSpec spec) throws IOException;
+    /** Stops a replica and removes it from the Ratis server. */
+    RemovedReplica removeReplica(GroupSpec spec) throws IOException;
 
     /**
-     * Lets a replica take part again. Returns a description of the loss if the replica's state
-     * reports one.
+     * Restarts a rebuilt replica.
+     *
+     * @return the data loss that the state machine detected, or empty if the replica was started
      */
-    Optional<String> hostAgain(GroupSpec spec) throws IOException;
+    Optional<String> restartReplica(GroupSpec spec) throws IOException;
 
-    /** Returns a check for the files of another replica's checkpoint. */
+    /** Returns a verifier for the files of another replica's checkpoint. */
     FileCheck fileCheck(GroupSpec spec, byte[] checkpoint) throws IOException;
 
     ReplicaStatus status(int group);
 
-    /** The last entry in the journal of a replica that takes part. */
+    /** Returns the last journal entry of a running replica. */
     TermIndex journalEnd(int group);
 
-    /** The broker's notes of what its replicas have acked. */
-    AckWatermarks notes();
+    /** Returns the broker's ack watermarks. */
+    AckWatermarks watermarks();
 
-    boolean hasEnded();
+    boolean isTerminated();
 
     void fail(String reason, Throwable cause);
   }
 
   /**
-   * The remains of a replica that has been stopped.
+   * Describes a replica that has been stopped for a rebuild.
    *
-   * @param owned the directories that belong to the replica alone
-   * @param journalEnd the last entry that the replica can have acked, as far as is known
-   * @param lost whether the journal could not be asked, so that the replica may have acked more
+   * @param ownedDirectories the directories owned exclusively by the replica
+   * @param journalEnd the last known entry that the replica may have acked
+   * @param mayHaveAckedMore whether the journal was unavailable, so that the replica may also have
+   *     acked later entries
    */
-  public record Unhosted(List<Path> owned, TermIndex journalEnd, boolean lost) {}
+  public record RemovedReplica(
+      List<Path> ownedDirectories, TermIndex journalEnd, boolean mayHaveAckedMore) {}
 
-  public ReplicaRebuilds(RaftBrokerConfig config, ReplicaOwner home) {
+  public ReplicaRebuilds(RaftBrokerConfig config, ReplicaOwner owner) {
     this.config = config;
-    this.home = home;
+    this.owner = owner;
   }
 
   /**
-   * Takes a replica out and rebuilds it in the background. Does nothing if the group is being
-   * rebuilt already.
+   * Stops a damaged replica and rebuilds it in the background. Does nothing if a rebuild of the
+   * group is already in progress.
    */
   public void start(int group) {
     start(group, Cause.DAMAGE);
   }
 
   /**
-   * Takes out a replica that lacks an entry which it acked, and rebuilds it. Nobody knows what else
-   * it has acked, so only a leader can be the source.
+   * Stops and rebuilds a replica that is missing an entry it acked. The extent of its acks is
+   * unknown, so only the leader can serve as the source.
    */
-  public void startLost(int group) {
+  public void startForDataLoss(int group) {
     start(group, Cause.LOST_ACKS);
   }
 
   /**
-   * Rebuilds a replica that is whole, but behind its leader's purge. The replica takes part while
-   * the copy is made.
+   * Rebuilds an intact replica whose next entry the leader has purged. The replica keeps running
+   * during the copy.
    */
-  public void startLagging(int group) {
+  public void startForLag(int group) {
     start(group, Cause.LAG);
   }
 
   private enum Cause {
-    /** The replica is whole, but behind its leader's purge. */
+    /** The replica is intact, but the leader has purged the next entry it needs. */
     LAG,
-    /** The replica's state or files are damaged; its journal tells what it has acked, if any. */
+    /** The replica's state or files are damaged. Its journal, if available, shows what it acked. */
     DAMAGE,
-    /** The replica has acked more than its journal has. */
+    /** The replica acked entries that are missing from its journal. */
     LOST_ACKS
   }
 
   private void start(int group, Cause cause) {
-    if (!home.hasEnded()) {
+    if (!owner.isTerminated()) {
       GroupSpec spec = config.network().spec(group);
       threads.start(config.brokerId(), group, () -> rebuild(spec, cause));
     }
   }
 
-  /** Waits until all rebuilds have noticed the broker's end and have stopped. */
+  /** Waits for all rebuilds to stop, which they do once the broker has terminated. */
   public void join() {
     threads.join();
   }
 
-  /** The number of rebuilds that have begun. */
-  public long begun() {
-    return begun.get();
+  /** Returns the total number of rebuilds started. */
+  public long startedCount() {
+    return startedCount.get();
   }
 
-  /** The number of replicas that are being rebuilt now. */
-  public int underWay() {
-    return underWay.get();
+  /** Returns the number of replicas currently being rebuilt. */
+  public int inProgressCount() {
+    return inProgressCount.get();
   }
 
-  /** Returns whether a group's replica is being rebuilt now. */
-  public boolean isUnderWay(int group) {
+  /** Returns whether a group's replica is currently being rebuilt. */
+  public boolean isInProgress(int group) {
     return threads.isRunning(group);
   }
 
   private void rebuild(GroupSpec spec, Cause cause) {
-    begun.incrementAndGet();
-    underWay.incrementAndGet();
+    startedCount.incrementAndGet();
+    inProgressCount.incrementAndGet();
     try {
-      new RunningRebuild(spec, cause).untilDone();
+      new RebuildTask(spec, cause).run();
     } catch (Throwable e) {
-      home.fail("rebuild of group " + spec.number() + " failed", e);
+      owner.fail("rebuild of group " + spec.number() + " failed", e);
       if (e instanceof Error error) {
         throw error;
       }
     } finally {
-      underWay.decrementAndGet();
+      inProgressCount.decrementAndGet();
     }
   }
 
-  /** The rebuild of one replica. Used by its own thread only. */
-  private final class RunningRebuild {
+  /** The rebuild of one replica, including retries. Confined to its rebuild thread. */
+  private final class RebuildTask {
     private final GroupSpec spec;
     private final Cause cause;
     private final ReplicaRebuild rebuild;
     private final long startedNanos = System.nanoTime();
-    private final RebuildThreads.Pauses waits = threads.pauses(LONGEST_WAIT_FOR_SOURCE);
-    private final RebuildThreads.Pauses pauses = threads.pauses(LONGEST_PAUSE);
+    private final RebuildThreads.Backoff sourceBackoff = threads.newBackoff(MAX_SOURCE_BACKOFF);
+    private final RebuildThreads.Backoff retryBackoff = threads.newBackoff(MAX_RETRY_BACKOFF);
     private final long appliedAtStart;
-    private Optional<Unhosted> unhosted = Optional.empty();
-    private int failedSource = -1;
+    private Optional<RemovedReplica> removedReplica = Optional.empty();
+    private int lastFailedSourceId = -1;
 
-    /** The sources that were asked last, by broker. */
-    private final Map<Integer, BoundedSource> asked = new HashMap<>();
+    /** The most recently used source for each broker id. */
+    private final Map<Integer, TimeLimitedSource> lastSources = new HashMap<>();
 
-    /**
-     * The longest time for one answer of a source. It doubles after each answer that took too long.
-     */
-    private long patienceNanos = config.settings().stalledAfter().toNanos();
+    /** Timeout for each call to a source. Doubles every time it expires. */
+    private long sourceTimeoutNanos = config.settings().stallTimeout().toNanos();
 
-    private long complainedNanos = startedNanos + COMPLAIN_AFTER_NANOS - COMPLAIN_EVERY_NANOS;
+    private long lastErrorLogNanos =
+        startedNanos + ERROR_LOG_DELAY_NANOS - ERROR_LOG_INTERVAL_NANOS;
 
-    RunningRebuild(GroupSpec spec, Cause cause) throws IOException {
+    RebuildTask(GroupSpec spec, Cause cause) throws IOException {
       this.spec = spec;
       this.cause = cause;
       this.rebuild =
           new ReplicaRebuild(
-              config.disk(), new ReplicaFiles(config.directory(), spec), this::noteRebuilt);
-      ReplicaStatus now = home.status(spec.number());
-      this.appliedAtStart = now.appliedIndex();
-      if (cause != Cause.LAG || !now.running()) {
-        unhosted = Optional.of(home.unhost(spec));
+              config.disk(), new ReplicaFiles(config.directory(), spec), this::recordRebuild);
+      ReplicaStatus status = owner.status(spec.number());
+      this.appliedAtStart = status.appliedIndex();
+      if (cause != Cause.LAG || !status.running()) {
+        removedReplica = Optional.of(owner.removeReplica(spec));
       }
     }
 
-    private void noteRebuilt(TermIndex at) throws IOException {
-      home.notes().rebuilt(spec.id(), at);
-      config.network().votes().rebuilt(config.brokerId(), spec.number(), at);
+    private void recordRebuild(TermIndex checkpoint) throws IOException {
+      owner.watermarks().recordRebuild(spec.id(), checkpoint);
+      config.network().voteGuard().onReplicaRebuilt(config.brokerId(), spec.number(), checkpoint);
     }
 
-    void untilDone() throws IOException {
+    void run() throws IOException {
       boolean done = false;
-      while (!done && !home.hasEnded() && !hasCaughtUp()) {
+      while (!done && !owner.isTerminated() && !hasCaughtUp()) {
         Optional<ReplicaSource> source = findSource();
         if (source.isEmpty()) {
-          complain("no running member surely has all that it may have acked");
-          waits.next(home::hasEnded);
+          maybeLogError(
+              "no running member is known to have every entry that the replica may have acked");
+          sourceBackoff.sleep(owner::isTerminated);
         } else {
-          done = tryWith(source.get());
+          done = tryRebuildFrom(source.get());
         }
       }
     }
 
     /**
-     * Returns whether a replica that only lagged gets its leader's entries again, so that it needs
-     * no copy.
+     * Returns whether a lagging replica is receiving entries from its leader again, which makes the
+     * copy unnecessary.
      */
     private boolean hasCaughtUp() {
-      return unhosted.isEmpty() && home.status(spec.number()).appliedIndex() > appliedAtStart;
+      return removedReplica.isEmpty()
+          && owner.status(spec.number()).appliedIndex() > appliedAtStart;
     }
 
-    private boolean tryWith(ReplicaSource source) throws IOException {
-      try (ReplicaSource from = source) {
-        if (copied(from) && mayTakePlaceOf(from) && isVoteKnown()) {
-          rebuild.complete(unhosted.orElseThrow().owned(), newestTerm(), ownName());
-          Optional<String> loss = takePlace();
-          if (loss.isEmpty()) {
-            threads.await(() -> home.hasEnded() || home.status(spec.number()).upToDate());
+    private boolean tryRebuildFrom(ReplicaSource openedSource) throws IOException {
+      try (ReplicaSource source = openedSource) {
+        if (tryCopy(source) && prepareInstall(source) && canRestoreVote()) {
+          rebuild.commit(
+              removedReplica.orElseThrow().ownedDirectories(), latestTerm(), localPeerId());
+          Optional<String> dataLoss = installAndRestart();
+          if (dataLoss.isEmpty()) {
+            threads.awaitCatchUp(
+                () -> owner.isTerminated() || owner.status(spec.number()).upToDate());
             return true;
           }
-          failed(from, "rebuilt replica is not whole: " + loss.get(), null);
+          onAttemptFailed(source, "rebuilt replica is not intact: " + dataLoss.get(), null);
         }
       }
-      pauses.next(home::hasEnded);
+      retryBackoff.sleep(owner::isTerminated);
       return false;
     }
 
     /**
-     * Returns whether the replica's vote is known, or a term in which it did not vote. If its vote
-     * is lost, only the member that got it can tell that term. So all members on other machines
-     * must answer.
+     * Returns whether the replica's vote file survived or a safe term can be determined. If the
+     * file is lost, only the member that received the vote may have its term, so all remote members
+     * must be reachable.
      */
-    private boolean isVoteKnown() throws IOException {
+    private boolean canRestoreVote() throws IOException {
       if (rebuild.hasVote()) {
         return true;
       }
       for (int member : spec.memberBrokerIds()) {
-        boolean isSilent =
+        boolean isUnavailable =
             config
                 .network()
                 .broker(member)
-                .filter(BrokerLink::isDistant)
+                .filter(BrokerLink::isRemote)
                 .filter(broker -> !broker.status(spec.number()).running())
                 .isPresent();
-        if (isSilent) {
-          complain("broker " + member + " must answer, as it may have the vote of this one");
+        if (isUnavailable) {
+          maybeLogError(
+              "broker " + member + " must be reachable because this replica may have voted for it");
           return false;
         }
       }
@@ -278,124 +285,133 @@ public final class ReplicaRebuilds {
     }
 
     /**
-     * Puts the copy in place and lets the replica take part. Returns the reason if it cannot,
-     * because a replica with a known loss is never hosted as if whole.
+     * Installs the copy and restarts the replica. A replica with known data loss is never started.
+     *
+     * @return the reason why the replica could not be started, or empty on success
      */
-    private Optional<String> takePlace() throws IOException {
+    private Optional<String> installAndRestart() throws IOException {
       return rebuild.finish()
-          ? home.hostAgain(spec)
-          : Optional.of("its copy was damaged before it took its place");
+          ? owner.restartReplica(spec)
+          : Optional.of("the copy was damaged before it was installed");
     }
 
-    private boolean copied(ReplicaSource from) {
+    private boolean tryCopy(ReplicaSource source) {
       try {
-        FileCheck check = home.fileCheck(spec, from.checkpoint().stateBytes());
-        rebuild.copy(from, check, home::hasEnded);
+        FileCheck check = owner.fileCheck(spec, source.checkpoint().stateBytes());
+        rebuild.copy(source, check, owner::isTerminated);
         return true;
       } catch (NoSuchFileException e) {
-        // The file was dropped meanwhile: the source's next checkpoint does not name it.
-        LOG.info("a file went while it was copied, again: group={}", spec.number(), e);
+        // The file was deleted during the copy. The source's next checkpoint will not reference it.
+        LOG.info("source file was deleted during the copy, retrying: group={}", spec.number(), e);
       } catch (IOException e) {
-        failed(from, "copy failed: " + e, e);
+        onAttemptFailed(source, "copy failed: " + e, e);
       }
       return false;
     }
 
     /**
-     * Takes a lagging replica out, and returns whether the copy may take its place. The end of its
-     * journal is judged again, since it is final now.
+     * Stops a lagging replica and returns whether the copy may be installed. The copy is checked
+     * again against the end of the journal, which is final once the replica has stopped.
      */
-    private boolean mayTakePlaceOf(ReplicaSource from) throws IOException {
-      if (unhosted.isPresent()) {
+    private boolean prepareInstall(ReplicaSource source) throws IOException {
+      if (removedReplica.isPresent()) {
         return true;
       }
       if (hasCaughtUp()) {
         rebuild.discard();
         return false;
       }
-      Unhosted now = home.unhost(spec);
-      unhosted = Optional.of(now);
-      if (!needed().isMetBy(from.checkpoint().place())) {
-        LOG.info("replica has got more than its copy, again: group={}", spec.number());
+      RemovedReplica removed = owner.removeReplica(spec);
+      removedReplica = Optional.of(removed);
+      if (!requirement().isMetBy(source.checkpoint().termIndex())) {
+        LOG.info("replica advanced past the copied checkpoint, retrying: group={}", spec.number());
         return false;
       }
-      return rebuild.keepsItsPlaces();
+      return rebuild.areTargetsUnchanged();
     }
 
-    private Needed needed() {
-      return unhosted
-          .map(gone -> new Needed(gone.journalEnd(), gone.lost() || cause == Cause.LOST_ACKS))
-          .orElseGet(() -> new Needed(home.journalEnd(spec.number()), false));
+    private Requirement requirement() {
+      return removedReplica
+          .map(
+              removed ->
+                  new Requirement(
+                      removed.journalEnd(), removed.mayHaveAckedMore() || cause == Cause.LOST_ACKS))
+          .orElseGet(() -> new Requirement(owner.journalEnd(spec.number()), false));
     }
 
     private Optional<ReplicaSource> findSource() throws IOException {
       for (BrokerLink broker : candidates()) {
-        BoundedSource source = new BoundedSource(broker.brokerId(), patienceNanos, home::hasEnded);
-        asked.put(broker.brokerId(), source);
+        TimeLimitedSource source =
+            new TimeLimitedSource(broker.brokerId(), sourceTimeoutNanos, owner::isTerminated);
+        lastSources.put(broker.brokerId(), source);
         try {
-          Needed needed = needed();
-          if (source.open(() -> broker.source(spec.number(), needed))) {
+          Requirement requirement = requirement();
+          if (source.open(() -> broker.openSource(spec.number(), requirement))) {
             return Optional.of(source);
           }
-        } catch (SourceHangsException e) {
-          failed(source, e.getMessage(), e);
+        } catch (SourceTimeoutException e) {
+          onAttemptFailed(source, e.getMessage(), e);
         } catch (IOException | IllegalStateException e) {
-          LOG.debug("no source: group={} broker={}", spec.number(), broker.brokerId(), e);
+          LOG.debug(
+              "failed to open rebuild source: group={} broker={}",
+              spec.number(),
+              broker.brokerId(),
+              e);
         }
       }
       return Optional.empty();
     }
 
     /**
-     * Returns the possible sources: the leader first, then the others by their applied index. The
-     * source that failed last comes last. Members with a stalled part are left out until they go
-     * on.
+     * Returns the possible sources in order of preference: the leader, then the other members by
+     * descending applied index, and finally the source that failed most recently. Stalled members
+     * are omitted.
      */
     private List<BrokerLink> candidates() {
-      List<BrokerLink> found = new ArrayList<>();
+      List<BrokerLink> brokers = new ArrayList<>();
       for (int member : spec.memberBrokerIds()) {
         if (member != config.brokerId()) {
-          config.network().broker(member).filter(this::answers).ifPresent(found::add);
+          config.network().broker(member).filter(this::isResponsive).ifPresent(brokers::add);
         }
       }
-      found.sort(
-          Comparator.comparing((BrokerLink broker) -> broker.brokerId() == failedSource)
+      brokers.sort(
+          Comparator.comparing((BrokerLink broker) -> broker.brokerId() == lastFailedSourceId)
               .thenComparing(broker -> !broker.status(spec.number()).leaderReady())
               .thenComparing(
                   Comparator.comparingLong(
                           (BrokerLink broker) -> broker.status(spec.number()).appliedIndex())
                       .reversed()));
-      return found;
+      return brokers;
     }
 
-    private boolean answers(BrokerLink broker) {
-      BoundedSource before = asked.get(broker.brokerId());
-      return (before == null || !before.hangs())
+    private boolean isResponsive(BrokerLink broker) {
+      TimeLimitedSource previous = lastSources.get(broker.brokerId());
+      return (previous == null || !previous.hasPendingCall())
           && broker.status(spec.number()).stalled().isEmpty();
     }
 
-    private void failed(ReplicaSource from, String reason, @Nullable Exception cause) {
-      failedSource = from.brokerId();
-      if (cause instanceof SourceHangsException) {
-        patienceNanos = Math.min(2 * patienceNanos, LONGEST_PATIENCE_NANOS);
+    private void onAttemptFailed(ReplicaSource source, String reason, @Nullable Exception cause) {
+      lastFailedSourceId = source.brokerId();
+      if (cause instanceof SourceTimeoutException) {
+        sourceTimeoutNanos = Math.min(2 * sourceTimeoutNanos, MAX_SOURCE_TIMEOUT_NANOS);
       }
       LOG.warn(
-          "rebuild failed, again: broker={} group={} source={} reason={}",
+          "rebuild failed, retrying: broker={} group={} source={} reason={}",
           config.brokerId(),
           spec.number(),
-          from.brokerId(),
+          source.brokerId(),
           reason,
           cause);
-      complain(reason);
+      maybeLogError(reason);
     }
 
-    private void complain(String reason) {
+    private void maybeLogError(String reason) {
       long now = System.nanoTime();
-      if (now - complainedNanos >= COMPLAIN_EVERY_NANOS) {
-        complainedNanos = now;
+      if (now - lastErrorLogNanos >= ERROR_LOG_INTERVAL_NANOS) {
+        lastErrorLogNanos = now;
         LOG.error(
-            "replica cannot be rebuilt: broker={} group={} sinceSeconds={} reason={};"
-                + " start the other brokers of the group, or give their disks back",
+            "replica cannot be rebuilt: broker={} group={} elapsedSeconds={} reason={}; start"
+                + " the other brokers of the group, or reattach their disks",
             config.brokerId(),
             spec.number(),
             TimeUnit.NANOSECONDS.toSeconds(now - startedNanos),
@@ -403,26 +419,23 @@ public final class ReplicaRebuilds {
       }
     }
 
-    /**
-     * Returns the newest term that any running member knows. The replica may have voted in that
-     * term.
-     */
-    private long newestTerm() {
-      long newest = 0;
+    /** Returns the highest term of any running member. The replica may have voted in that term. */
+    private long latestTerm() {
+      long maxTerm = 0;
       for (int member : spec.memberBrokerIds()) {
-        newest =
+        maxTerm =
             Math.max(
-                newest,
+                maxTerm,
                 config
                     .network()
                     .broker(member)
                     .map(broker -> broker.status(spec.number()).term())
                     .orElse(0L));
       }
-      return newest;
+      return maxTerm;
     }
 
-    private String ownName() {
+    private String localPeerId() {
       return config.network().peerId(config.brokerId()).toString();
     }
   }

@@ -1,6 +1,6 @@
 /**
- * The rebuild of a replica that has lost something or lags too far, from another broker's
- * checkpoint. Each rebuild has a thread of its own.
+ * Rebuilds a replica from another broker's checkpoint when it has lost data or lags too far behind.
+ * Each rebuild runs on a dedicated thread.
  */
 @NullMarked
 package io.ottla.replication.rebuild;

@@ -20,109 +20,113 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * A copy of a replica that waits beside a member's own replica to take its place. One owner, while
- * no server runs.
+ * Stages a copy of the chosen replica in a member's broker directory, to replace that member's
+ * replica. The server must be stopped. Not thread-safe.
  *
  * <pre>{@code
- * <broker>/salvage/<group>/…    the files, where they will be below the broker's directory
+ * <broker>/salvage/<group>/…    staged files, in the same layout as the broker directory
  * }</pre>
  */
 final class RecoveryCopy {
   private final Disk disk;
   private final GroupSpec spec;
-  private final Path broker;
-  private final ReplicaFiles side;
+  private final Path brokerDirectory;
+  private final ReplicaFiles staging;
 
   /**
-   * Creates an instance for one member, without writing anything.
+   * Creates an instance for one member without writing any files.
    *
-   * @param broker the member's directory
+   * @param brokerDirectory the member's broker directory
    */
-  RecoveryCopy(Disk disk, GroupSpec spec, Path broker) {
+  RecoveryCopy(Disk disk, GroupSpec spec, Path brokerDirectory) {
     this.disk = disk;
     this.spec = spec;
-    this.broker = broker;
-    this.side = new ReplicaFiles(side(broker, spec), spec);
+    this.brokerDirectory = brokerDirectory;
+    this.staging = new ReplicaFiles(stagingDirectory(brokerDirectory, spec), spec);
   }
 
-  static Path side(Path broker, GroupSpec spec) {
-    return broker.resolve("salvage").resolve(Integer.toString(spec.number()));
+  static Path stagingDirectory(Path brokerDirectory, GroupSpec spec) {
+    return brokerDirectory.resolve("salvage").resolve(Integer.toString(spec.number()));
   }
 
   /**
-   * Writes the copy durably.
+   * Durably writes the copy to the staging directory.
    *
-   * @param term a term above all terms in which any member has voted
-   * @param files the broker directory from which the checkpoint's files are copied; empty if they
-   *     stay in place
-   * @return the paths that are to be put in place, relative to the broker's directory
+   * @param term a term higher than any in which a member has voted
+   * @param sourceDirectory the broker directory to copy the checkpoint's files from, or empty if
+   *     they are already in place
+   * @return the paths to install, relative to the broker directory
    */
-  List<Path> make(StoppedReplica chosen, long term, Optional<Path> files) throws IOException {
-    disk.deleteTree(side.broker());
-    List<Path> arriving = new ArrayList<>();
+  List<Path> stage(StoppedReplica source, long term, Optional<Path> sourceDirectory)
+      throws IOException {
+    disk.deleteTree(staging.brokerDirectory());
+    List<Path> incoming = new ArrayList<>();
     TreeSet<Path> directories = new TreeSet<>();
-    disk.createDirectories(side.journal());
-    disk.createDirectories(side.raftGroup().resolve("sm"));
-    chosen.prefix().write(side.journal());
-    VoteFile.writeUnvoted(disk, side.journal(), term);
-    addAbove(side.journal(), directories);
-    arriving.add(relative(side.raftGroup()));
-    if (chosen.checkpoint().isPresent()) {
-      Checkpoint checkpoint = chosen.checkpoint().get();
-      // Written twice: the journal begins behind this checkpoint, so an older one is of no use.
-      CheckpointStore store = new CheckpointStore(disk, side.checkpoints(), spec.id());
+    disk.createDirectories(staging.journal());
+    disk.createDirectories(staging.raftGroup().resolve("sm"));
+    source.prefix().write(staging.journal());
+    VoteFile.writeUnvoted(disk, staging.journal(), term);
+    addWithAncestors(staging.journal(), directories);
+    incoming.add(relative(staging.raftGroup()));
+    if (source.checkpoint().isPresent()) {
+      Checkpoint checkpoint = source.checkpoint().get();
+      // Write it twice: the journal starts after this checkpoint, so an older one cannot serve as a
+      // fallback.
+      CheckpointStore store = new CheckpointStore(disk, staging.checkpoints(), spec.id());
       store.write(checkpoint);
-      store.writeAgain(checkpoint);
-      addAbove(side.checkpoints(), directories);
-      arriving.add(relative(side.checkpoints()));
-      if (files.isPresent()) {
+      store.writeDuplicate(checkpoint);
+      addWithAncestors(staging.checkpoints(), directories);
+      incoming.add(relative(staging.checkpoints()));
+      if (sourceDirectory.isPresent()) {
         for (PinnedFile file : checkpoint.files()) {
-          Path target = side.broker().resolve(file.path());
+          Path target = staging.brokerDirectory().resolve(file.path());
           disk.createDirectories(target.getParent());
-          copy(files.get().resolve(file.path()), file.lengthBytes(), target);
-          addAbove(target.getParent(), directories);
+          copy(sourceDirectory.get().resolve(file.path()), file.lengthBytes(), target);
+          addWithAncestors(target.getParent(), directories);
         }
-        arriving.addAll(ReplicaRebuild.topDirectories(checkpoint));
+        incoming.addAll(ReplicaRebuild.topLevelDirectories(checkpoint));
       }
     }
     for (Path directory : directories.descendingSet()) {
       disk.forceDirectory(directory);
     }
-    return arriving;
+    return incoming;
   }
 
-  private void addAbove(Path from, Set<Path> directories) {
-    for (Path each = from; each.startsWith(broker); each = each.getParent()) {
-      directories.add(each);
+  private void addWithAncestors(Path start, Set<Path> directories) {
+    for (Path directory = start;
+        directory.startsWith(brokerDirectory);
+        directory = directory.getParent()) {
+      directories.add(directory);
     }
   }
 
   private Path relative(Path path) {
-    return side.broker().relativize(path);
+    return staging.brokerDirectory().relativize(path);
   }
 
   /**
-   * Returns the paths to set aside when the copy arrives, relative to the broker's directory. Some
-   * of them may not exist.
+   * Returns the paths to quarantine when the copy is installed, relative to the broker directory.
+   * Some may not exist.
    *
-   * @param owned the directories that belong to the group alone
+   * @param ownedDirectories the directories owned exclusively by the group
    */
-  List<Path> leaving(List<Path> owned) {
-    List<Path> leaving = new ArrayList<>(owned);
-    ReplicaFiles files = new ReplicaFiles(broker, spec);
+  List<Path> pathsToQuarantine(List<Path> ownedDirectories) {
+    List<Path> paths = new ArrayList<>(ownedDirectories);
+    ReplicaFiles files = new ReplicaFiles(brokerDirectory, spec);
     for (Path path : List.of(files.raftGroup(), files.checkpoints(), files.rebuild())) {
-      leaving.add(broker.relativize(path));
+      paths.add(brokerDirectory.relativize(path));
     }
-    return leaving;
+    return paths;
   }
 
-  private void copy(Path from, long lengthBytes, Path to) throws IOException {
-    if (disk.exists(from)) {
-      try (DiskFile in = disk.open(from, OpenMode.READ)) {
-        FileCopy.copy(disk, in::read, lengthBytes, to, () -> false);
+  private void copy(Path source, long lengthBytes, Path target) throws IOException {
+    if (disk.exists(source)) {
+      try (DiskFile in = disk.open(source, OpenMode.READ)) {
+        FileCopy.copy(disk, in::read, lengthBytes, target, () -> false);
       }
     } else {
-      FileCopy.copy(disk, (_, _) -> 0, lengthBytes, to, () -> false);
+      FileCopy.copy(disk, (_, _) -> 0, lengthBytes, target, () -> false);
     }
   }
 }

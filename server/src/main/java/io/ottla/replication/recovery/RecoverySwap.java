@@ -18,13 +18,17 @@ import java.util.Set;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /**
- * Puts complete copies in the places of all replicas of a group, while no server runs. Each step
- * may be done twice, because power may fail between any two. Immutable.
+ * The final step of unclean recovery, which replaces every replica of a group with its staged copy.
+ * The server must be stopped. Every step is idempotent, because power may fail between any two.
+ * Immutable.
  *
- * <p>After the swap, every member holds exactly what the chosen one held, and every note says so.
+ * <p>After the swap, every member has exactly the data of the chosen replica, and all ack
+ * watermarks match it.
  *
- * @param term a term in which nobody has voted
- * @param endTerm the term of the last entry that all members then have
+ * <p>This record is persisted as JSON, so its component names are part of the on-disk format.
+ *
+ * @param term a term in which no member has voted
+ * @param endTerm the term of the last entry after the swap
  * @param endIndex the index of that entry
  */
 public record RecoverySwap(
@@ -37,11 +41,10 @@ public record RecoverySwap(
   }
 
   /**
-   * The changes to one member's files, with all paths relative to its broker's directory.
-   * Immutable.
+   * The changes to one member's files. Paths are relative to its broker directory. Immutable.
    *
-   * @param arriving the paths that the copy puts in place
-   * @param leaving the paths that are set aside, if they exist
+   * @param arriving the paths to install from the staged copy
+   * @param leaving the paths to quarantine, if they exist
    */
   public record MemberSwap(
       @JsonProperty("broker") int broker,
@@ -61,72 +64,88 @@ public record RecoverySwap(
   }
 
   /**
-   * Runs the swap.
+   * Installs the staged copies, resets the ack watermarks and deletes the staging directories.
    *
-   * @param directories the broker directories of all members
-   * @param aside the directory for each member's old files, in the same file system
+   * @param directories the broker directory of every member, by broker id
+   * @param quarantineDirectories the directory for each member's old files, on the same file system
+   *     as its broker directory
    */
   public void run(
-      Disk disk, GroupSpec spec, Map<Integer, Path> directories, Map<Integer, Path> aside)
+      Disk disk,
+      GroupSpec spec,
+      Map<Integer, Path> directories,
+      Map<Integer, Path> quarantineDirectories)
       throws IOException {
     for (MemberSwap member : members) {
-      swap(disk, spec, member, directories.get(member.broker()), aside.get(member.broker()));
+      swap(
+          disk,
+          spec,
+          member,
+          directories.get(member.broker()),
+          quarantineDirectories.get(member.broker()));
     }
     for (MemberSwap member : members) {
-      note(disk, spec, directories.get(member.broker()), member.broker());
+      resetWatermark(disk, spec, directories.get(member.broker()), member.broker());
     }
     for (MemberSwap member : members) {
-      Path broker = directories.get(member.broker());
-      disk.deleteTree(RecoveryCopy.side(broker, spec).getParent());
-      disk.forceDirectory(broker);
+      Path brokerDirectory = directories.get(member.broker());
+      disk.deleteTree(RecoveryCopy.stagingDirectory(brokerDirectory, spec).getParent());
+      disk.forceDirectory(brokerDirectory);
     }
   }
 
-  private static void swap(Disk disk, GroupSpec spec, MemberSwap member, Path broker, Path aside)
+  private static void swap(
+      Disk disk, GroupSpec spec, MemberSwap member, Path brokerDirectory, Path quarantineDirectory)
       throws IOException {
-    Path side = RecoveryCopy.side(broker, spec);
+    Path stagingDirectory = RecoveryCopy.stagingDirectory(brokerDirectory, spec);
     Set<String> names = new LinkedHashSet<>(member.leaving());
     names.addAll(member.arriving());
     for (String name : names) {
-      Path place = broker.resolve(name);
-      boolean arrives = member.arriving().contains(name);
-      if (arrives && !disk.exists(side.resolve(name))) {
-        continue; // it has arrived before
+      Path target = brokerDirectory.resolve(name);
+      boolean hasReplacement = member.arriving().contains(name);
+      if (hasReplacement && !disk.exists(stagingDirectory.resolve(name))) {
+        continue; // Already installed by an earlier attempt.
       }
-      if (disk.exists(place)) {
-        move(disk, place, aside.resolve(name), aside.getParent());
+      if (disk.exists(target)) {
+        move(disk, target, quarantineDirectory.resolve(name), quarantineDirectory.getParent());
       }
-      if (arrives) {
-        move(disk, side.resolve(name), place, broker);
+      if (hasReplacement) {
+        move(disk, stagingDirectory.resolve(name), target, brokerDirectory);
       }
     }
   }
 
   /**
-   * Moves a file or directory. The move is durable when this returns, with all names from {@code
-   * above} on.
+   * Durably moves a file or directory, fsyncing the target's ancestors up to and including {@code
+   * syncRoot}.
    */
-  private static void move(Disk disk, Path from, Path to, Path above) throws IOException {
-    disk.createDirectories(to.getParent());
-    disk.rename(from, to);
-    for (Path each = to.getParent(); each.startsWith(above); each = each.getParent()) {
-      disk.forceDirectory(each);
+  private static void move(Disk disk, Path source, Path target, Path syncRoot) throws IOException {
+    disk.createDirectories(target.getParent());
+    disk.rename(source, target);
+    for (Path directory = target.getParent();
+        directory.startsWith(syncRoot);
+        directory = directory.getParent()) {
+      disk.forceDirectory(directory);
     }
-    disk.forceDirectory(from.getParent());
+    disk.forceDirectory(source.getParent());
   }
 
-  private void note(Disk disk, GroupSpec spec, Path broker, int id) throws IOException {
-    TermIndex end = endIndex < 0 ? TermIndex.INITIAL_VALUE : TermIndex.valueOf(endTerm, endIndex);
-    Map<Integer, TermIndex> ends = new HashMap<>();
-    for (MemberSwap each : members) {
-      ends.put(each.broker(), end);
+  private void resetWatermark(Disk disk, GroupSpec spec, Path brokerDirectory, int brokerId)
+      throws IOException {
+    TermIndex lastEntry =
+        endIndex < 0 ? TermIndex.INITIAL_VALUE : TermIndex.valueOf(endTerm, endIndex);
+    Map<Integer, TermIndex> lastEntryByMember = new HashMap<>();
+    for (MemberSwap member : members) {
+      lastEntryByMember.put(member.broker(), lastEntry);
     }
-    VoteFile.Read vote =
-        VoteFile.read(disk, new ReplicaFiles(broker, spec).journal())
-            .orElseThrow(() -> new IOException("there is no vote in " + broker));
-    AckWatermark note = new AckWatermark(end, end, term, OptionalLong.of(vote.sum()), ends);
-    try (AckWatermarks notes = AckWatermarks.open(disk, broker, id)) {
-      notes.change(spec.id(), _ -> note);
+    VoteFile.Summary vote =
+        VoteFile.read(disk, new ReplicaFiles(brokerDirectory, spec).journal())
+            .orElseThrow(() -> new IOException("vote file is missing in " + brokerDirectory));
+    AckWatermark watermark =
+        new AckWatermark(
+            lastEntry, lastEntry, term, OptionalLong.of(vote.checksum()), lastEntryByMember);
+    try (AckWatermarks watermarks = AckWatermarks.open(disk, brokerDirectory, brokerId)) {
+      watermarks.update(spec.id(), _ -> watermark);
     }
   }
 }

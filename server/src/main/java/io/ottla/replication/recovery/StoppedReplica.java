@@ -17,93 +17,100 @@ import java.util.Optional;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /**
- * The data that one replica of a group holds while no server runs. Looking changes no file.
+ * The on-disk state of a replica while the server is stopped. Inspecting it modifies no files.
  * Immutable.
  *
- * @param checkpoint the newest checkpoint that is whole
- * @param onlyDamaged whether there are checkpoints, but none is whole
- * @param hasJournal whether the journal's directory exists
- * @param prefix the journal's entries that follow the checkpoint
- * @param note the broker's note of the group
- * @param term the newest term in the replica's files
- * @param unfinished work that the next start must finish; nothing else counts before that
+ * @param checkpoint the latest intact checkpoint
+ * @param allCheckpointsCorrupt whether checkpoints exist but none is intact
+ * @param hasJournal whether the journal directory exists
+ * @param prefix the intact journal entries after the checkpoint
+ * @param watermark the broker's ack watermark for the group
+ * @param term the highest term in the replica's files
+ * @param unfinishedWork an interrupted operation that the next startup must finish; if present, the
+ *     other components are unreliable
  */
 record StoppedReplica(
-    int broker,
+    int brokerId,
     Optional<Checkpoint> checkpoint,
-    boolean onlyDamaged,
+    boolean allCheckpointsCorrupt,
     boolean hasJournal,
     JournalPrefix prefix,
-    Optional<AckWatermark> note,
+    Optional<AckWatermark> watermark,
     long term,
-    Optional<String> unfinished) {
+    Optional<String> unfinishedWork) {
 
-  static StoppedReplica look(Disk disk, int broker, Path directory, GroupSpec spec)
+  static StoppedReplica inspect(Disk disk, int brokerId, Path directory, GroupSpec spec)
       throws IOException {
     ReplicaFiles files = new ReplicaFiles(directory, spec);
     CheckpointStore store = new CheckpointStore(disk, files.checkpoints(), spec.id());
-    Optional<Checkpoint> newest = store.newest();
-    TermIndex place = newest.map(Checkpoint::place).orElse(TermIndex.INITIAL_VALUE);
-    JournalPrefix prefix = JournalPrefix.find(disk, files.journal(), place);
-    Optional<AckWatermark> note = AckWatermarks.look(disk, directory, spec.id());
-    long term = Math.max(place.getTerm(), prefix.end().getTerm());
+    Optional<Checkpoint> latestCheckpoint = store.readLatest();
+    TermIndex checkpointEntry =
+        latestCheckpoint.map(Checkpoint::termIndex).orElse(TermIndex.INITIAL_VALUE);
+    JournalPrefix prefix = JournalPrefix.find(disk, files.journal(), checkpointEntry);
+    Optional<AckWatermark> watermark = AckWatermarks.read(disk, directory, spec.id());
+    long term = Math.max(checkpointEntry.getTerm(), prefix.lastEntry().getTerm());
     term = Math.max(term, VoteFile.term(disk, files.journal()).orElse(0));
     return new StoppedReplica(
-        broker,
-        newest,
-        newest.isEmpty() && !store.isEmpty(),
+        brokerId,
+        latestCheckpoint,
+        latestCheckpoint.isEmpty() && !store.isEmpty(),
         disk.exists(files.journal()),
         prefix,
-        note,
+        watermark,
         term,
-        unfinished(disk, files));
+        unfinishedWork(disk, files));
   }
 
-  private static Optional<String> unfinished(Disk disk, ReplicaFiles files) throws IOException {
+  private static Optional<String> unfinishedWork(Disk disk, ReplicaFiles files) throws IOException {
     if (disk.exists(files.rebuild().resolve("ready"))) {
-      return Optional.of("a rebuild has still to put its copy in place");
+      return Optional.of("a rebuild has not installed its copy yet");
     }
-    return JournalScan.isHalfMended(disk, files.journal())
-        ? Optional.of("its journal is half mended")
+    return JournalScan.hasUnfinishedRepair(disk, files.journal())
+        ? Optional.of("a journal repair is unfinished")
         : Optional.empty();
   }
 
-  TermIndex end() {
-    return prefix.end();
+  TermIndex lastEntry() {
+    return prefix.lastEntry();
   }
 
-  /** Returns whether the replica holds neither a checkpoint nor an entry. */
-  boolean holdsNothing() {
+  /** Returns whether the replica has neither a checkpoint nor a journal entry. */
+  boolean isEmpty() {
     return checkpoint.isEmpty() && prefix.isEmpty();
   }
 
   /**
-   * Returns what the replica has lost, as {@link ReplicaValidator} would find it.
+   * Describes the data loss that {@link ReplicaValidator} would detect, or returns empty if there
+   * is none.
    *
-   * @param acked the last entry that the replica may have acked, by the notes of all members
+   * @param acked the last entry that the replica may have acked, according to the watermarks of all
+   *     members
    */
-  Optional<String> loss(TermIndex acked, boolean alone) {
-    if (onlyDamaged) {
-      return Optional.of("no checkpoint is whole");
+  Optional<String> findDataLoss(TermIndex acked, boolean isOnlyMember) {
+    if (allCheckpointsCorrupt) {
+      return Optional.of("no checkpoint is intact");
     }
-    if (!hasJournal && !alone) {
+    if (!hasJournal && !isOnlyMember) {
       return Optional.of("its journal is missing");
     }
     if (prefix.damage().isPresent()) {
       return prefix.damage();
     }
-    if (end().compareTo(acked) < 0) {
-      return Optional.of("it has acked " + text(acked));
+    if (lastEntry().compareTo(acked) < 0) {
+      return Optional.of("it has acked " + describe(acked));
     }
-    boolean notNoted = note.map(found -> !found.end().equals(end())).orElse(checkpoint.isEmpty());
-    return prefix.isEmpty() && notNoted
-        ? Optional.of("its journal holds nothing, and its checkpoint may not be all")
+    boolean watermarkMismatch =
+        watermark
+            .map(recorded -> !recorded.lastDurable().equals(lastEntry()))
+            .orElse(checkpoint.isEmpty());
+    return prefix.isEmpty() && watermarkMismatch
+        ? Optional.of("its journal is empty, and its checkpoint may not cover all acked entries")
         : Optional.empty();
   }
 
-  static String text(TermIndex place) {
-    return place.getIndex() < 0
+  static String describe(TermIndex entry) {
+    return entry.getIndex() < 0
         ? "nothing"
-        : "entry " + place.getIndex() + " of term " + place.getTerm();
+        : "entry " + entry.getIndex() + " of term " + entry.getTerm();
   }
 }

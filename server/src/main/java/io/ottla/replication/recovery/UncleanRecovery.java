@@ -17,17 +17,18 @@ import java.util.TreeMap;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /**
- * The remaining data of a group that cannot elect a leader, while no server runs. Shows what would
- * be given up if one replica replaced all others. Looking changes no file. Immutable.
+ * Plans the offline recovery of a group that cannot elect a leader. Reports what data remains and
+ * what would be lost if one replica replaced all others. Only {@link #prepare} modifies files.
+ * Immutable.
  */
 public final class UncleanRecovery {
   private final Disk disk;
   private final GroupSpec spec;
   private final Map<Integer, Path> directories;
   private final Map<Integer, StoppedReplica> replicas = new TreeMap<>();
-  private final Map<Integer, TermIndex> acked = new HashMap<>();
+  private final Map<Integer, TermIndex> ackedByMember = new HashMap<>();
   private TermIndex committed = TermIndex.INITIAL_VALUE;
-  private long newestTerm;
+  private long latestTerm;
 
   private UncleanRecovery(Disk disk, GroupSpec spec, Map<Integer, Path> directories) {
     this.disk = disk;
@@ -36,175 +37,208 @@ public final class UncleanRecovery {
   }
 
   /**
-   * Looks at all replicas of a group.
+   * Reads the on-disk state of all replicas of a group.
    *
-   * @param directories the broker directories of the members that have one
+   * @param directories the existing broker directories of the members, by broker id
    */
-  public static UncleanRecovery look(Disk disk, GroupSpec spec, Map<Integer, Path> directories)
+  public static UncleanRecovery inspect(Disk disk, GroupSpec spec, Map<Integer, Path> directories)
       throws IOException {
-    UncleanRecovery salvage = new UncleanRecovery(disk, spec, directories);
-    for (Map.Entry<Integer, Path> each : directories.entrySet()) {
-      salvage.add(StoppedReplica.look(disk, each.getKey(), each.getValue(), spec));
+    UncleanRecovery recovery = new UncleanRecovery(disk, spec, directories);
+    for (Map.Entry<Integer, Path> entry : directories.entrySet()) {
+      recovery.add(StoppedReplica.inspect(disk, entry.getKey(), entry.getValue(), spec));
     }
-    return salvage;
+    return recovery;
   }
 
   private void add(StoppedReplica replica) {
-    replicas.put(replica.broker(), replica);
-    newestTerm = Math.max(newestTerm, replica.term());
-    replica.note().ifPresent(note -> learn(replica.broker(), note));
+    replicas.put(replica.brokerId(), replica);
+    latestTerm = Math.max(latestTerm, replica.term());
+    replica.watermark().ifPresent(watermark -> mergeWatermark(replica.brokerId(), watermark));
   }
 
-  private void learn(int broker, AckWatermark note) {
-    acked.merge(broker, note.end(), AckWatermark::later);
-    note.members().forEach((member, end) -> acked.merge(member, end, AckWatermark::later));
-    committed = AckWatermark.later(committed, note.committed());
-    newestTerm = Math.max(newestTerm, Math.max(note.term(), committed.getTerm()));
-    acked.values().forEach(end -> newestTerm = Math.max(newestTerm, end.getTerm()));
+  private void mergeWatermark(int brokerId, AckWatermark watermark) {
+    ackedByMember.merge(brokerId, watermark.lastDurable(), AckWatermark::max);
+    watermark
+        .lastDurableByMember()
+        .forEach((member, lastEntry) -> ackedByMember.merge(member, lastEntry, AckWatermark::max));
+    committed = AckWatermark.max(committed, watermark.committed());
+    latestTerm = Math.max(latestTerm, Math.max(watermark.term(), committed.getTerm()));
+    ackedByMember
+        .values()
+        .forEach(lastEntry -> latestTerm = Math.max(latestTerm, lastEntry.getTerm()));
   }
 
-  private TermIndex acked(int member) {
-    return acked.getOrDefault(member, TermIndex.INITIAL_VALUE);
+  private TermIndex lastAcked(int member) {
+    return ackedByMember.getOrDefault(member, TermIndex.INITIAL_VALUE);
   }
 
-  private Optional<String> loss(StoppedReplica replica) {
-    return replica.loss(acked(replica.broker()), spec.memberBrokerIds().size() == 1);
+  private Optional<String> findDataLoss(StoppedReplica replica) {
+    return replica.findDataLoss(lastAcked(replica.brokerId()), spec.memberBrokerIds().size() == 1);
   }
 
-  /** Returns lines for a person: what each member has, and what it is known to have acked. */
+  /**
+   * Returns human-readable lines that describe each member's data and the last entry it is known to
+   * have acked.
+   */
   public List<String> report() {
     List<String> lines = new ArrayList<>();
     for (int member : spec.memberBrokerIds()) {
       StoppedReplica replica = replicas.get(member);
-      String what =
+      String description =
           replica == null
               ? "has no directory"
               : "checkpoint: "
-                  + StoppedReplica.text(
-                      replica.checkpoint().map(Checkpoint::place).orElse(TermIndex.INITIAL_VALUE))
-                  + "; whole up to: "
-                  + StoppedReplica.text(replica.end())
-                  + replica.unfinished().or(() -> loss(replica)).map(why -> "; " + why).orElse("");
+                  + StoppedReplica.describe(
+                      replica
+                          .checkpoint()
+                          .map(Checkpoint::termIndex)
+                          .orElse(TermIndex.INITIAL_VALUE))
+                  + "; intact up to: "
+                  + StoppedReplica.describe(replica.lastEntry())
+                  + replica
+                      .unfinishedWork()
+                      .or(() -> findDataLoss(replica))
+                      .map(reason -> "; " + reason)
+                      .orElse("");
       lines.add(
-          "  broker %d: %s; noted as acked: %s"
-              .formatted(member, what, StoppedReplica.text(acked(member))));
+          "  broker %d: %s; recorded as acked: %s"
+              .formatted(member, description, StoppedReplica.describe(lastAcked(member))));
     }
-    lines.add("  noted as committed: " + StoppedReplica.text(committed));
+    lines.add("  recorded as committed: " + StoppedReplica.describe(committed));
     return lines;
-  }
-
-  /** Returns the reason why this member's replica cannot replace all others; empty if it can. */
-  public Optional<String> objection(int from) {
-    StoppedReplica chosen = replicas.get(from);
-    if (chosen == null) {
-      return Optional.of("broker " + from + " has no directory with a replica of this group");
-    }
-    for (StoppedReplica each : replicas.values()) {
-      if (each.unfinished().isPresent()) {
-        return Optional.of(
-            "broker "
-                + each.broker()
-                + ": "
-                + each.unfinished().get()
-                + "; start the server once, which goes on with that, and look again");
-      }
-    }
-    if (canElect()) {
-      return Optional.of(
-          "enough replicas have all that they acked: the next start elects a leader and rebuilds"
-              + " the others, and nothing has to be given up");
-    }
-    if (chosen.onlyDamaged()) {
-      return Optional.of("no checkpoint of broker " + from + " is whole");
-    }
-    return chosen.holdsNothing()
-        ? Optional.of("broker " + from + " holds nothing of this group")
-        : Optional.empty();
-  }
-
-  /** Returns whether the next start would elect a leader by itself, as far as the files tell. */
-  public boolean canElect() {
-    List<StoppedReplica> whole =
-        replicas.values().stream().filter(each -> loss(each).isEmpty()).toList();
-    boolean allHere = replicas.size() == spec.memberBrokerIds().size();
-    boolean sure = allHere || whole.stream().allMatch(each -> each.note().isPresent());
-    return sure
-        && whole.size() * 2 > spec.memberBrokerIds().size()
-        && whole.stream().anyMatch(each -> each.end().compareTo(committed) >= 0);
   }
 
   /**
-   * Returns lines for a person: what is lost for good once this member's replica replaces all
-   * others.
+   * Returns why the given broker's replica cannot be used to replace the others, or empty if it
+   * can.
    */
-  public List<String> givenUp(int from) {
-    TermIndex end = replicas.get(from).end();
+  public Optional<String> rejectionReason(int sourceBrokerId) {
+    StoppedReplica source = replicas.get(sourceBrokerId);
+    if (source == null) {
+      return Optional.of(
+          "broker " + sourceBrokerId + " has no directory with a replica of this group");
+    }
+    for (StoppedReplica replica : replicas.values()) {
+      if (replica.unfinishedWork().isPresent()) {
+        return Optional.of(
+            "broker "
+                + replica.brokerId()
+                + ": "
+                + replica.unfinishedWork().get()
+                + "; start the server once to finish it, then try again");
+      }
+    }
+    if (canElectLeader()) {
+      return Optional.of(
+          "enough replicas have all their acked entries: the next startup will elect a leader"
+              + " and rebuild the others without data loss");
+    }
+    if (source.allCheckpointsCorrupt()) {
+      return Optional.of("broker " + sourceBrokerId + " has no intact checkpoint");
+    }
+    return source.isEmpty()
+        ? Optional.of("broker " + sourceBrokerId + " has no data for this group")
+        : Optional.empty();
+  }
+
+  /** Returns whether, based on the files, a normal startup would elect a leader. */
+  public boolean canElectLeader() {
+    List<StoppedReplica> intactReplicas =
+        replicas.values().stream().filter(replica -> findDataLoss(replica).isEmpty()).toList();
+    boolean allPresent = replicas.size() == spec.memberBrokerIds().size();
+    boolean isVerified =
+        allPresent || intactReplicas.stream().allMatch(replica -> replica.watermark().isPresent());
+    return isVerified
+        && intactReplicas.size() * 2 > spec.memberBrokerIds().size()
+        && intactReplicas.stream()
+            .anyMatch(replica -> replica.lastEntry().compareTo(committed) >= 0);
+  }
+
+  /**
+   * Returns human-readable lines that describe what is permanently lost if the given broker's
+   * replica replaces the others.
+   */
+  public List<String> describeDataLoss(int sourceBrokerId) {
+    TermIndex lastEntry = replicas.get(sourceBrokerId).lastEntry();
     List<String> lines = new ArrayList<>();
     lines.add(
-        "Every member gets what broker %d holds up to %s."
-            .formatted(from, StoppedReplica.text(end)));
-    TermIndex highest = highestKnown();
-    long entries = highest.getIndex() - end.getIndex();
-    if (entries > 0) {
+        "Every member will receive the data of broker %d up to %s."
+            .formatted(sourceBrokerId, StoppedReplica.describe(lastEntry)));
+    TermIndex highest = highestKnownEntry();
+    long lostEntryCount = highest.getIndex() - lastEntry.getIndex();
+    if (lostEntryCount > 0) {
       lines.add(
-          "GIVEN UP: entries %d to %d, %d of them, which may hold acked events."
-              .formatted(end.getIndex() + 1, highest.getIndex(), entries));
-    } else if (highest.compareTo(end) > 0) {
-      lines.add("GIVEN UP: what was acked in term " + highest.getTerm() + ", as far as it went.");
+          "DATA LOSS: entries %d to %d (%d total), which may contain acked events."
+              .formatted(lastEntry.getIndex() + 1, highest.getIndex(), lostEntryCount));
+    } else if (highest.compareTo(lastEntry) > 0) {
+      lines.add("DATA LOSS: all entries acked in term " + highest.getTerm() + ".");
     } else {
-      lines.add("Nothing beyond it is known to be acked.");
+      lines.add("No later entry is known to have been acked.");
     }
-    lines.add("Notes may be 100 ms older than the last ack: that much more may be given up.");
+    lines.add(
+        "Acks are recorded with a delay of up to 100 ms, so entries acked in the last 100 ms"
+            + " may also be lost.");
     for (StoppedReplica other : replicas.values()) {
-      if (other.end().compareTo(end) > 0 && !other.onlyDamaged() && !other.holdsNothing()) {
+      if (other.lastEntry().compareTo(lastEntry) > 0
+          && !other.allCheckpointsCorrupt()
+          && !other.isEmpty()) {
         lines.add(
-            "Broker %d holds more: it is whole up to %s."
-                .formatted(other.broker(), StoppedReplica.text(other.end())));
+            "Broker %d has more data: it is intact up to %s."
+                .formatted(other.brokerId(), StoppedReplica.describe(other.lastEntry())));
       }
     }
     return lines;
   }
 
-  private TermIndex highestKnown() {
+  private TermIndex highestKnownEntry() {
     TermIndex highest = committed;
-    for (TermIndex each : acked.values()) {
-      highest = AckWatermark.later(highest, each);
+    for (TermIndex candidate : ackedByMember.values()) {
+      highest = AckWatermark.max(highest, candidate);
     }
-    for (StoppedReplica each : replicas.values()) {
-      highest = AckWatermark.later(highest, each.end());
+    for (StoppedReplica candidate : replicas.values()) {
+      highest = AckWatermark.max(highest, candidate.lastEntry());
     }
     return highest;
   }
 
   /**
-   * Returns the directories that come with a member's replica, relative to its broker's directory.
+   * Returns the data directories that would be copied from the given broker, relative to its broker
+   * directory.
    */
-  public Collection<Path> arriving(int from) {
-    return replicas.get(from).checkpoint().map(ReplicaRebuild::topDirectories).orElse(List.of());
+  public Collection<Path> incomingDirectories(int sourceBrokerId) {
+    return replicas
+        .get(sourceBrokerId)
+        .checkpoint()
+        .map(ReplicaRebuild::topLevelDirectories)
+        .orElse(List.of());
   }
 
   /**
-   * Copies this member's replica beside the replica of every member. Files in use stay untouched.
-   * Earlier copies are removed.
+   * Stages a copy of the given broker's replica on every member, replacing any earlier staged
+   * copies. The existing replicas are not modified.
    *
-   * @param owned the directories that belong to the group alone now, by member, relative to the
-   *     member's broker directory
-   * @return the swap, ready for {@link RecoverySwap#run}
+   * @param ownedDirectories the directories currently owned exclusively by the group, by broker id
+   *     and relative to each broker directory
+   * @return the swap to execute with {@link RecoverySwap#run}
    */
-  public RecoverySwap prepare(int from, Map<Integer, List<Path>> owned) throws IOException {
-    StoppedReplica chosen = replicas.get(from);
+  public RecoverySwap prepare(int sourceBrokerId, Map<Integer, List<Path>> ownedDirectories)
+      throws IOException {
+    StoppedReplica source = replicas.get(sourceBrokerId);
     List<RecoverySwap.MemberSwap> members = new ArrayList<>();
     for (int member : spec.memberBrokerIds()) {
       RecoveryCopy copy = new RecoveryCopy(disk, spec, directories.get(member));
-      List<Path> arriving =
-          member == from
-              ? copy.make(chosen, newestTerm + 1, Optional.empty())
-              : copy.make(chosen, newestTerm + 1, Optional.of(directories.get(from)));
+      List<Path> incoming =
+          member == sourceBrokerId
+              ? copy.stage(source, latestTerm + 1, Optional.empty())
+              : copy.stage(source, latestTerm + 1, Optional.of(directories.get(sourceBrokerId)));
       members.add(
           RecoverySwap.MemberSwap.of(
-              member, arriving, copy.leaving(member == from ? List.of() : owned.get(member))));
+              member,
+              incoming,
+              copy.pathsToQuarantine(
+                  member == sourceBrokerId ? List.of() : ownedDirectories.get(member))));
     }
     return new RecoverySwap(
-        newestTerm + 1, chosen.end().getTerm(), chosen.end().getIndex(), members);
+        latestTerm + 1, source.lastEntry().getTerm(), source.lastEntry().getIndex(), members);
   }
 }

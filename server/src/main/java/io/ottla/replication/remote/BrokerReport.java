@@ -10,9 +10,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The state of a broker, as it tells it to the other machines. Immutable.
+ * The status that a broker reports to other nodes. Immutable.
  *
- * <h2>Bytes</h2>
+ * <h2>Format</h2>
  *
  * <pre>{@code
  * stopping u8 | count i32, then per replica:
@@ -20,11 +20,11 @@ import java.util.Map;
  *   | stalled utf
  * }</pre>
  *
- * @param stopping whether the broker is about to end in good order
- * @param replicas the status of each replica, by group
+ * @param stopping whether the broker is shutting down gracefully
+ * @param replicas the status of each replica, by group number
  */
 record BrokerReport(boolean stopping, Map<Integer, ReplicaStatus> replicas) {
-  /** The report of a broker that cannot be asked. */
+  /** The report assumed for an unreachable broker. */
   static final BrokerReport NONE = new BrokerReport(false, Map.of());
 
   BrokerReport {
@@ -36,9 +36,9 @@ record BrokerReport(boolean stopping, Map<Integer, ReplicaStatus> replicas) {
     DataOutputStream out = new DataOutputStream(bytes);
     out.writeBoolean(stopping);
     out.writeInt(replicas.size());
-    for (Map.Entry<Integer, ReplicaStatus> each : replicas.entrySet()) {
-      ReplicaStatus status = each.getValue();
-      out.writeInt(each.getKey());
+    for (Map.Entry<Integer, ReplicaStatus> entry : replicas.entrySet()) {
+      ReplicaStatus status = entry.getValue();
+      out.writeInt(entry.getKey());
       out.writeBoolean(status.running());
       out.writeLong(status.appliedIndex());
       out.writeLong(status.commitIndex());
@@ -54,7 +54,7 @@ record BrokerReport(boolean stopping, Map<Integer, ReplicaStatus> replicas) {
     DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
     boolean stopping = in.readBoolean();
     Map<Integer, ReplicaStatus> replicas = new HashMap<>();
-    for (int left = in.readInt(); left > 0; left--) {
+    for (int remaining = in.readInt(); remaining > 0; remaining--) {
       replicas.put(
           in.readInt(),
           new ReplicaStatus(

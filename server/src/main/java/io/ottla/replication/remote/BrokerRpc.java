@@ -7,41 +7,54 @@ import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 
 /**
- * The calls between brokers on different machines. Each has a kind of frame, which the request and
- * its answer share. Ratis' messages travel in their own form.
+ * The RPCs between brokers on different nodes. A request and its response use the same frame kind.
+ * Ratis messages are sent in their Protobuf encoding.
  */
 enum BrokerRpc {
-  /** A candidate asks for a vote: Ratis' request and reply. */
+  /** Requests a vote. Carries the Ratis RequestVote request and reply. */
   VOTE(2),
-  /** A leader hands over: Ratis' request and reply. */
-  STAND(3),
   /**
-   * A leader sends entries or a heartbeat: i64, the leader's end, and Ratis' request; its reply.
+   * Starts an election for a leadership transfer. Carries the Ratis StartLeaderElection request and
+   * reply.
+   */
+  START_ELECTION(3),
+  /**
+   * Sends entries or a heartbeat. The request is the leader's last index (i64) followed by the
+   * Ratis AppendEntries request. The response is the Ratis reply.
    */
   APPEND(4),
-  /** Asks for a {@link BrokerReport}. The request is empty. */
+  /** Fetches a {@link BrokerReport}. The request body is empty. */
   REPORT(5),
   /**
-   * Makes a replica be rebuilt: i32, the group; i64 and i64, term and index of an entry that the
-   * replica has acked and lost. If the replica only lags, these are 0 and -1.
+   * Triggers the rebuild of a replica. The request is {@code group i32 | term i64 | index i64}.
+   * Term and index identify an entry that the replica acked and lost, or are 0 and -1 if it is only
+   * lagging.
    */
   REBUILD(6),
   /**
-   * Asks for a source to rebuild a replica from: i32, the group; i32, the broker that asks; i64 and
-   * i64, term and index of the last entry that the replica can have acked; u8, 1 if it can have
-   * acked more. The answer is i64, a lease, or 0 for none, and i32, the size of the checkpoint.
+   * Leases a checkpoint as a rebuild source. Term and index identify the last known entry that the
+   * requesting replica may have acked.
+   *
+   * <pre>{@code
+   * request:  group i32 | requesting broker i32 | term i64 | index i64 | may have acked more u8
+   * response: lease id i64 (0 if there is no source) | checkpoint size i32
+   * }</pre>
    */
-  SOURCE(7),
+  OPEN_SOURCE(7),
   /**
-   * Reads from a source: i64, the lease; i32, the number of the file; i64, the position; i32, the
-   * most bytes. The answer is u8 and the bytes. The u8 is 1 if the file is gone, and 2 if an
-   * earlier read of the same source still waits for the disk.
+   * Reads a chunk from a rebuild source. The status is 0 on success, 1 if the file no longer
+   * exists, and 2 if an earlier read of the same source is still blocked on the disk.
+   *
+   * <pre>{@code
+   * request:  lease id i64 | file number i32 | position i64 | max bytes i32
+   * response: status u8 | data
+   * }</pre>
    */
   READ(8),
-  /** Gives a source back: i64, the lease. */
+  /** Releases a rebuild source. The request is the lease id (i64). */
   RELEASE(9),
-  /** A leader sends an empty request beside its entries, in the form of {@link #APPEND}. */
-  NOTICE(10);
+  /** Sends a heartbeat independently of in-flight entries. Same format as {@link #APPEND}. */
+  HEARTBEAT(10);
 
   private final int kind;
 
@@ -50,12 +63,12 @@ enum BrokerRpc {
   }
 
   static BrokerRpc of(Frame frame) throws IOException {
-    for (BrokerRpc call : values()) {
-      if (call.kind == frame.kind()) {
-        return call;
+    for (BrokerRpc rpc : values()) {
+      if (rpc.kind == frame.kind()) {
+        return rpc;
       }
     }
-    throw new IOException("no call has the kind " + frame.kind());
+    throw new IOException("unknown RPC kind " + frame.kind());
   }
 
   Frame frame(MessageLite message) throws IOException {
@@ -64,10 +77,10 @@ enum BrokerRpc {
     return frame;
   }
 
-  /** Returns a frame with a number before the message. */
-  Frame frame(long number, MessageLite message) throws IOException {
+  /** Returns a frame that contains an i64 prefix followed by the message. */
+  Frame frame(long prefix, MessageLite message) throws IOException {
     Frame frame = Frame.allocate(kind, Long.BYTES + message.getSerializedSize());
-    write(message, frame.body().putLong(number));
+    write(message, frame.body().putLong(prefix));
     return frame;
   }
 
@@ -81,11 +94,15 @@ enum BrokerRpc {
     return Frame.of(kind, body);
   }
 
-  /** Returns the body of a request; throws if it is shorter than every request of this kind. */
-  static ByteBuffer body(Frame request, int leastBytes) throws IOException {
+  /**
+   * Returns the body of a request.
+   *
+   * @throws IOException if the body is shorter than {@code minBytes}
+   */
+  static ByteBuffer body(Frame request, int minBytes) throws IOException {
     ByteBuffer body = request.body();
-    if (body.remaining() < leastBytes) {
-      throw new IOException("a request of " + body.remaining() + " bytes is too short");
+    if (body.remaining() < minBytes) {
+      throw new IOException("request of " + body.remaining() + " bytes is too short");
     }
     return body;
   }

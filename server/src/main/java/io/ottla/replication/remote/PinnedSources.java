@@ -20,169 +20,177 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The checkpoints of one broker that other machines copy. Thread-safe.
+ * The checkpoints that a broker has pinned while other nodes copy them. Thread-safe.
  *
- * <p>Each is kept by a lease. If nobody reads from it for {@link #LEASE}, it is released, so a
- * machine that died while it copied keeps no files for ever. All copies together have a limited
- * pace, so that the broker's own readers keep their share of the disk.
+ * <p>Each checkpoint is held under a lease that expires after {@link #LEASE_DURATION} without a
+ * read, so a node that crashes during a copy cannot pin files forever. All copies share one rate
+ * limit, which leaves disk bandwidth for the broker's other readers.
  */
 final class PinnedSources {
   private static final Logger LOG = LoggerFactory.getLogger(PinnedSources.class);
 
-  /** The most bytes of one read. */
-  static final int PIECE_BYTES = 1024 * 1024;
+  /** Maximum number of bytes returned by one read. */
+  static final int MAX_CHUNK_BYTES = 1024 * 1024;
 
-  /** The file number that stands for the checkpoint itself. */
-  static final int CHECKPOINT = -1;
+  /** The file number that denotes the serialized checkpoint itself. */
+  static final int CHECKPOINT_FILE_NUMBER = -1;
 
-  private static final Duration LEASE = Duration.ofSeconds(60);
-  private static final long BYTES_PER_SECOND = 64 * 1024 * 1024;
+  private static final Duration LEASE_DURATION = Duration.ofSeconds(60);
+  private static final long MAX_BYTES_PER_SECOND = 64 * 1024 * 1024;
 
-  private final Duration lease;
-  private final LongSupplier nanos;
-  private final Executor later;
-  private final CopyPace pace = new CopyPace(BYTES_PER_SECOND);
+  private final Duration leaseDuration;
+  private final LongSupplier nanoClock;
+  private final Executor expiryExecutor;
+  private final Throttler throttler = new Throttler(MAX_BYTES_PER_SECOND);
   private final AtomicLong lastId = new AtomicLong();
-  private final Map<Long, Pinned> pinned = new ConcurrentHashMap<>();
+  private final Map<Long, PinnedSource> sources = new ConcurrentHashMap<>();
 
-  /** A checkpoint and the files that it names. */
-  private static final class Pinned {
+  /** A pinned checkpoint and the files that it references. */
+  private static final class PinnedSource {
     final ReplicaSource source;
     final byte[] checkpoint;
     final AtomicBoolean inUse = new AtomicBoolean();
-    volatile long usedNanos;
+    volatile long lastUsedNanos;
 
-    Pinned(ReplicaSource source, long nowNanos) throws IOException {
-      this.usedNanos = nowNanos;
+    PinnedSource(ReplicaSource source, long nowNanos) throws IOException {
+      this.lastUsedNanos = nowNanos;
       this.source = source;
       this.checkpoint = source.checkpoint().toBytes();
     }
   }
 
-  /** The reply to a request for a source. */
+  /** The lease granted to a node that requested a rebuild source. */
   record SourceLease(long id, int checkpointBytes) {}
 
   PinnedSources() {
-    this(LEASE, System::nanoTime);
+    this(LEASE_DURATION, System::nanoTime);
   }
 
-  PinnedSources(Duration lease, LongSupplier nanos) {
-    this.lease = lease;
-    this.nanos = nanos;
-    this.later =
+  PinnedSources(Duration leaseDuration, LongSupplier nanoClock) {
+    this.leaseDuration = leaseDuration;
+    this.nanoClock = nanoClock;
+    this.expiryExecutor =
         CompletableFuture.delayedExecutor(
-            lease.toNanos(), TimeUnit.NANOSECONDS, Thread::startVirtualThread);
+            leaseDuration.toNanos(), TimeUnit.NANOSECONDS, Thread::startVirtualThread);
   }
 
-  /** Takes over a source until it is released or forgotten. */
+  /** Takes ownership of a source until it is released or its lease expires. */
   SourceLease add(ReplicaSource source) throws IOException {
-    Pinned added;
+    PinnedSource pinned;
     try {
-      added = new Pinned(source, nanos.getAsLong());
+      pinned = new PinnedSource(source, nanoClock.getAsLong());
     } catch (IOException | RuntimeException e) {
       source.close();
       throw e;
     }
     long id = lastId.incrementAndGet();
-    pinned.put(id, added);
-    later.execute(() -> releaseIfForgotten(id));
-    return new SourceLease(id, added.checkpoint.length);
+    sources.put(id, pinned);
+    expiryExecutor.execute(() -> releaseIfExpired(id));
+    return new SourceLease(id, pinned.checkpoint.length);
   }
 
-  private void releaseIfForgotten(long id) {
-    Pinned found = pinned.get(id);
-    if (found == null) {
+  private void releaseIfExpired(long id) {
+    PinnedSource pinned = sources.get(id);
+    if (pinned == null) {
       return;
     }
-    if (nanos.getAsLong() - found.usedNanos < lease.toNanos() || found.inUse.get()) {
-      later.execute(() -> releaseIfForgotten(id));
+    if (nanoClock.getAsLong() - pinned.lastUsedNanos < leaseDuration.toNanos()
+        || pinned.inUse.get()) {
+      expiryExecutor.execute(() -> releaseIfExpired(id));
     } else {
-      LOG.info("nobody copies a checkpoint any more, released: at={}", place(found));
+      LOG.info("releasing checkpoint after its lease expired: at={}", checkpointPosition(pinned));
       release(id);
     }
   }
 
-  private static Object place(Pinned found) {
-    return found.source.checkpoint().place();
+  private static Object checkpointPosition(PinnedSource pinned) {
+    return pinned.source.checkpoint().termIndex();
   }
 
-  /** Releases a source. Does nothing if there is none. */
+  /** Releases a source. Does nothing if the lease id is unknown. */
   void release(long id) {
-    Pinned found = pinned.remove(id);
-    if (found != null) {
-      found.source.close();
+    PinnedSource pinned = sources.remove(id);
+    if (pinned != null) {
+      pinned.source.close();
     }
   }
 
   /**
-   * Reads a piece of a file that the checkpoint names, or of the checkpoint itself.
+   * Reads a chunk of the checkpoint or of one of its files, and renews the lease.
    *
-   * @param number the file's place in the checkpoint's list, or {@link #CHECKPOINT}
-   * @return the bytes that were read, none at the file's end; empty while an earlier read of the
-   *     same source waits for the disk
-   * @throws NoSuchFileException if the file is gone
-   * @throws IOException if there is no such source any more; another one must be taken then
+   * @param fileNumber the index in the checkpoint's file list, or {@link #CHECKPOINT_FILE_NUMBER}
+   * @return the chunk, which has zero length at the end of the file; empty if an earlier read of
+   *     the same source is still blocked on the disk
+   * @throws NoSuchFileException if the file no longer exists
+   * @throws IOException if the source has been released, in which case the caller must open a new
+   *     one
    */
-  Optional<ByteBuffer> read(long id, int number, long positionBytes, int mostBytes)
+  Optional<ByteBuffer> read(long id, int fileNumber, long positionBytes, int maxBytes)
       throws IOException {
-    Pinned found = pinned.get(id);
-    if (found == null) {
-      throw new IOException("the source was released");
+    PinnedSource pinned = sources.get(id);
+    if (pinned == null) {
+      throw new IOException("the rebuild source was released");
     }
-    if (!found.inUse.compareAndSet(false, true)) {
+    if (!pinned.inUse.compareAndSet(false, true)) {
       return Optional.empty();
     }
     try {
-      found.usedNanos = nanos.getAsLong();
-      ByteBuffer piece = ByteBuffer.allocate(Math.clamp(mostBytes, 0, PIECE_BYTES));
-      read(found, number, positionBytes, piece);
-      return Optional.of(piece.flip());
+      pinned.lastUsedNanos = nanoClock.getAsLong();
+      ByteBuffer chunk = ByteBuffer.allocate(Math.clamp(maxBytes, 0, MAX_CHUNK_BYTES));
+      read(pinned, fileNumber, positionBytes, chunk);
+      return Optional.of(chunk.flip());
     } finally {
-      found.inUse.set(false);
+      pinned.inUse.set(false);
     }
   }
 
-  private void read(Pinned from, int number, long positionBytes, ByteBuffer piece)
+  private void read(PinnedSource pinned, int fileNumber, long positionBytes, ByteBuffer chunk)
       throws IOException {
-    if (number == CHECKPOINT) {
-      int start = Math.clamp(positionBytes, 0, from.checkpoint.length);
-      piece.put(
-          from.checkpoint, start, Math.min(piece.remaining(), from.checkpoint.length - start));
+    if (fileNumber == CHECKPOINT_FILE_NUMBER) {
+      int start = Math.clamp(positionBytes, 0, pinned.checkpoint.length);
+      chunk.put(
+          pinned.checkpoint, start, Math.min(chunk.remaining(), pinned.checkpoint.length - start));
       return;
     }
-    Checkpoint checkpoint = from.source.checkpoint();
-    if (number < 0 || number >= checkpoint.files().size()) {
-      throw new IOException("the checkpoint names no file " + number);
+    Checkpoint checkpoint = pinned.source.checkpoint();
+    if (fileNumber < 0 || fileNumber >= checkpoint.files().size()) {
+      throw new IOException("the checkpoint has no file number " + fileNumber);
     }
-    pace.await(piece.remaining());
-    from.source.read(checkpoint.files().get(number), piece, positionBytes);
+    throttler.acquire(chunk.remaining());
+    pinned.source.read(checkpoint.files().get(fileNumber), chunk, positionBytes);
   }
 
-  /** The number of sources that are kept now. */
+  /** Returns the number of currently pinned sources. */
   int count() {
-    return pinned.size();
+    return sources.size();
   }
 
-  /** A limit of bytes per second that several threads share. Thread-safe. */
-  private static final class CopyPace {
-    private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
+  /** A byte rate limiter shared by several threads. Thread-safe. */
+  private static final class Throttler {
+    private static final long NANOS_PER_SECOND = TimeUnit.SECONDS.toNanos(1);
 
     private final long bytesPerSecond;
 
-    /** The time at which everything that was let through so far is paid for. */
-    private final AtomicLong freeAtNanos = new AtomicLong(System.nanoTime());
+    /** The earliest time at which the rate limit allows the next read. */
+    private final AtomicLong nextFreeNanos = new AtomicLong(System.nanoTime());
 
-    CopyPace(long bytesPerSecond) {
+    Throttler(long bytesPerSecond) {
       this.bytesPerSecond = bytesPerSecond;
     }
 
-    /** Waits until earlier bytes are paid for, and then lets these through. */
-    void await(int bytes) {
-      long costNanos = bytes * SECOND_NANOS / bytesPerSecond;
+    /**
+     * Blocks until the delay incurred by earlier reads has elapsed. The given bytes delay the next
+     * caller.
+     */
+    void acquire(int bytes) {
+      long costNanos = bytes * NANOS_PER_SECOND / bytesPerSecond;
       long now = System.nanoTime();
-      long startNanos = freeAtNanos.getAndUpdate(free -> (free - now < 0 ? now : free) + costNanos);
-      for (long left = startNanos - now; left > 0; left = startNanos - System.nanoTime()) {
-        LockSupport.parkNanos(left);
+      long startNanos =
+          nextFreeNanos.getAndUpdate(free -> (free - now < 0 ? now : free) + costNanos);
+      for (long waitNanos = startNanos - now;
+          waitNanos > 0;
+          waitNanos = startNanos - System.nanoTime()) {
+        LockSupport.parkNanos(waitNanos);
       }
     }
   }

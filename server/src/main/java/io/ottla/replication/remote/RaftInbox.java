@@ -12,7 +12,7 @@ import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.replication.transport.LinkRpc;
 import io.ottla.replication.transport.LocalReplica;
 import io.ottla.replication.transport.ReplicaSource;
-import io.ottla.replication.transport.ReplicaSource.Needed;
+import io.ottla.replication.transport.ReplicaSource.Requirement;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -34,17 +34,17 @@ import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers the calls of other machines to one broker of this process. Thread-safe.
+ * Handles the RPCs that other nodes send to one local broker. Thread-safe.
  *
- * <p>Always true: all replies to entries over one connection come from the same replica, which
- * still took part when it replied.
+ * <p>Invariant: all append replies on a connection come from the same replica instance, which was
+ * still running when it replied.
  */
 public final class RaftInbox implements PeerService {
-  /** The longest request: the largest entry, and what Ratis writes around it. */
-  private static final int LONGEST_BYTES = JournalScan.ENTRY_LIMIT_BYTES + 1024 * 1024;
+  /** Maximum request size: the largest entry plus the overhead of the Ratis request. */
+  private static final int MAX_REQUEST_BYTES = JournalScan.MAX_ENTRY_BYTES + 1024 * 1024;
 
-  private static final long APPLY_LIMIT_NANOS = TimeUnit.SECONDS.toNanos(2);
-  private static final long LOOK_EVERY_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final long APPLY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private final ClusterNetwork network;
   private final int brokerId;
@@ -55,74 +55,80 @@ public final class RaftInbox implements PeerService {
     this.brokerId = brokerId;
   }
 
-  /** Returns the name of the service that answers for a broker. */
-  public static String name(UUID clusterId, int brokerId) {
+  /** Returns the name under which a broker's inbox is registered with the peer server. */
+  public static String serviceName(UUID clusterId, int brokerId) {
     return "replication/" + clusterId + "/" + brokerId;
   }
 
   @Override
-  public int longestRequestBytes() {
-    return LONGEST_BYTES;
+  public int maxRequestBytes() {
+    return MAX_REQUEST_BYTES;
   }
 
-  /** Each entry of a leader is a call, and the caller's event waits for the answer. */
+  /**
+   * Returns true, because every replicated entry is a call whose latency delays a client request.
+   */
   @Override
-  public boolean isBusy() {
+  public boolean usesPlatformThreads() {
     return true;
   }
 
   @Override
-  public Answers connected() {
+  public ConnectionHandler newHandler() {
     return new InboxConnection();
   }
 
-  private final class InboxConnection implements Answers {
-    /** The replica that takes the entries of this connection; null before the first request. */
-    private @Nullable LocalReplica taking;
+  private final class InboxConnection implements ConnectionHandler {
+    /** The replica that receives this connection's entries, or null before the first append. */
+    private @Nullable LocalReplica boundReplica;
 
     @Override
-    public Frame answer(Frame request) throws IOException {
-      LinkRpc here = network.here(brokerId);
-      BrokerRpc call = BrokerRpc.of(request);
-      return switch (call) {
+    public Frame handle(Frame request) throws IOException {
+      LinkRpc endpoint = network.requireLocalEndpoint(brokerId);
+      BrokerRpc rpc = BrokerRpc.of(request);
+      return switch (rpc) {
         case VOTE ->
-            call.frame(here.voteForDistant(RequestVoteRequestProto.parseFrom(request.body())));
-        case STAND ->
-            call.frame(here.stand(StartLeaderElectionRequestProto.parseFrom(request.body())));
-        case APPEND, NOTICE -> call.frame(append(here, call, BrokerRpc.body(request, Long.BYTES)));
-        case REPORT -> call.frame(report().toBytes());
+            rpc.frame(
+                endpoint.handleRemoteVoteRequest(
+                    RequestVoteRequestProto.parseFrom(request.body())));
+        case START_ELECTION ->
+            rpc.frame(
+                endpoint.startElection(StartLeaderElectionRequestProto.parseFrom(request.body())));
+        case APPEND, HEARTBEAT ->
+            rpc.frame(append(endpoint, rpc, BrokerRpc.body(request, Long.BYTES)));
+        case REPORT -> rpc.frame(report().toBytes());
         case REBUILD -> {
           rebuild(BrokerRpc.body(request, Integer.BYTES + 2 * Long.BYTES));
-          yield call.frame(new byte[0]);
+          yield rpc.frame(new byte[0]);
         }
-        case SOURCE ->
-            call.frame(source(BrokerRpc.body(request, 2 * Integer.BYTES + 2 * Long.BYTES + 1)));
-        case READ -> call.frame(read(BrokerRpc.body(request, 2 * Integer.BYTES + 2 * Long.BYTES)));
+        case OPEN_SOURCE ->
+            rpc.frame(openSource(BrokerRpc.body(request, 2 * Integer.BYTES + 2 * Long.BYTES + 1)));
+        case READ -> rpc.frame(read(BrokerRpc.body(request, 2 * Integer.BYTES + 2 * Long.BYTES)));
         case RELEASE -> {
           sources.release(BrokerRpc.body(request, Long.BYTES).getLong());
-          yield call.frame(new byte[0]);
+          yield rpc.frame(new byte[0]);
         }
       };
     }
 
-    private AppendEntriesReplyProto append(LinkRpc here, BrokerRpc call, ByteBuffer body)
+    private AppendEntriesReplyProto append(LinkRpc endpoint, BrokerRpc rpc, ByteBuffer body)
         throws IOException {
-      long leaderEnd = body.getLong();
-      // The entries stay views on the frame, which nobody changes.
-      CodedInputStream bytes = UnsafeByteOperations.unsafeWrap(body).newCodedInput();
-      bytes.enableAliasing(true);
-      AppendEntriesRequestProto request = AppendEntriesRequestProto.parseFrom(bytes);
+      long leaderLastIndex = body.getLong();
+      // Avoid a copy: the entries alias the frame's buffer, which is never modified.
+      CodedInputStream input = UnsafeByteOperations.unsafeWrap(body).newCodedInput();
+      input.enableAliasing(true);
+      AppendEntriesRequestProto request = AppendEntriesRequestProto.parseFrom(input);
       LocalReplica replica =
-          here.link(ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId()));
-      if (call == BrokerRpc.APPEND && taking == null) {
-        taking = replica;
+          endpoint.link(ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId()));
+      if (rpc == BrokerRpc.APPEND && boundReplica == null) {
+        boundReplica = replica;
       }
-      if (call == BrokerRpc.APPEND && taking != replica) {
-        throw new IOException("another replica has taken the place of the one that was called");
+      if (rpc == BrokerRpc.APPEND && boundReplica != replica) {
+        throw new IOException("the replica for this connection has been replaced");
       }
-      AppendEntriesReplyProto reply = replica.appendInTurn(request, leaderEnd);
+      AppendEntriesReplyProto reply = replica.appendSerially(request, leaderLastIndex);
       if (!replica.isOpen()) {
-        throw new IOException("the replica was closed before its reply");
+        throw new IOException("the replica was closed before it replied");
       }
       return reply;
     }
@@ -131,7 +137,7 @@ public final class RaftInbox implements PeerService {
   private BrokerLink broker() throws IOException {
     return network
         .broker(brokerId)
-        .orElseThrow(() -> new IOException("broker " + brokerId + " does not run here now"));
+        .orElseThrow(() -> new IOException("broker " + brokerId + " is not running on this node"));
   }
 
   private BrokerReport report() throws IOException {
@@ -153,24 +159,25 @@ public final class RaftInbox implements PeerService {
 
   private void rebuild(ByteBuffer body) throws IOException {
     int group = spec(body.getInt()).number();
-    TermIndex lost = TermIndex.valueOf(body.getLong(), body.getLong());
-    if (lost.equals(TermIndex.INITIAL_VALUE)) {
+    TermIndex lostEntry = TermIndex.valueOf(body.getLong(), body.getLong());
+    if (lostEntry.equals(TermIndex.INITIAL_VALUE)) {
       broker().rebuildLagging(group);
     } else {
-      broker().rebuildLost(group, lost);
+      broker().rebuildIfMissing(group, lostEntry);
     }
   }
 
-  private byte[] source(ByteBuffer body) throws IOException {
+  private byte[] openSource(ByteBuffer body) throws IOException {
     GroupSpec spec = spec(body.getInt());
-    int forBroker = body.getInt();
+    int requesterId = body.getInt();
     TermIndex journalEnd = TermIndex.valueOf(body.getLong(), body.getLong());
-    boolean lost = body.get() != 0;
-    if (lost) {
-      journalEnd = AckWatermark.later(journalEnd, endAfterLateReplies(spec, forBroker));
+    boolean mayHaveAckedMore = body.get() != 0;
+    if (mayHaveAckedMore) {
+      journalEnd = AckWatermark.max(journalEnd, fenceLateAcks(spec, requesterId));
     }
-    Optional<ReplicaSource> found = broker().source(spec.number(), new Needed(journalEnd, lost));
-    SourceLease lease = found.isPresent() ? sources.add(found.get()) : new SourceLease(0, 0);
+    Optional<ReplicaSource> source =
+        broker().openSource(spec.number(), new Requirement(journalEnd, mayHaveAckedMore));
+    SourceLease lease = source.isPresent() ? sources.add(source.get()) : new SourceLease(0, 0);
     return ByteBuffer.allocate(Long.BYTES + Integer.BYTES)
         .putLong(lease.id())
         .putInt(lease.checkpointBytes())
@@ -178,35 +185,37 @@ public final class RaftInbox implements PeerService {
   }
 
   /**
-   * Returns the last entry that a leader here can still count with the acks of a replica that is
-   * lost. Its acks may be on their way yet. They count no more once the leader's links to it are
-   * closed. A reply that was being counted just then is about an entry that was sent before. So
-   * everything that is in the journal now must be in the copy. Waits a moment until it is applied.
+   * Fences the in-flight acks of a replica that has lost data, and returns the last entry that a
+   * local leader could still commit with that replica's acks.
+   *
+   * <p>Closing the links invalidates in-flight acks. An ack that is being processed concurrently
+   * refers to an entry that was sent earlier, so the copy must cover everything currently in the
+   * journal. Waits briefly for those entries to be applied.
    */
-  private TermIndex endAfterLateReplies(GroupSpec spec, int lostBroker) throws IOException {
+  private TermIndex fenceLateAcks(GroupSpec spec, int brokerWithDataLoss) throws IOException {
     RaftGroupId group = RaftGroupId.valueOf(spec.id());
-    network.endLinks(lostBroker, group);
-    TermIndex end = network.here(brokerId).link(group).journalEnd();
+    network.closeLinks(brokerWithDataLoss, group);
+    TermIndex lastEntry = network.requireLocalEndpoint(brokerId).link(group).journalEnd();
     long startedNanos = System.nanoTime();
-    while (broker().status(spec.number()).appliedIndex() < end.getIndex()
-        && System.nanoTime() - startedNanos < APPLY_LIMIT_NANOS) {
-      LockSupport.parkNanos(LOOK_EVERY_NANOS);
+    while (broker().status(spec.number()).appliedIndex() < lastEntry.getIndex()
+        && System.nanoTime() - startedNanos < APPLY_TIMEOUT_NANOS) {
+      LockSupport.parkNanos(POLL_INTERVAL_NANOS);
     }
-    return end;
+    return lastEntry;
   }
 
   private byte[] read(ByteBuffer body) throws IOException {
     try {
-      Optional<ByteBuffer> piece =
+      Optional<ByteBuffer> chunk =
           sources.read(body.getLong(), body.getInt(), body.getLong(), body.getInt());
-      return piece.isEmpty()
-          ? new byte[] {RemoteReplicaSource.BUSY}
-          : ByteBuffer.allocate(1 + piece.get().remaining())
-              .put(RemoteReplicaSource.READ)
-              .put(piece.get())
+      return chunk.isEmpty()
+          ? new byte[] {RemoteReplicaSource.STATUS_BUSY}
+          : ByteBuffer.allocate(1 + chunk.get().remaining())
+              .put(RemoteReplicaSource.STATUS_OK)
+              .put(chunk.get())
               .array();
     } catch (NoSuchFileException e) {
-      return new byte[] {RemoteReplicaSource.GONE};
+      return new byte[] {RemoteReplicaSource.STATUS_FILE_MISSING};
     }
   }
 }

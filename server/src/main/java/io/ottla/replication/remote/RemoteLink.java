@@ -9,8 +9,8 @@ import io.ottla.replication.transport.BrokerLink;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.replication.transport.ReplicaLink;
 import io.ottla.replication.transport.ReplicaSource;
-import io.ottla.replication.transport.ReplicaSource.Needed;
-import io.ottla.replication.transport.TransportEnd;
+import io.ottla.replication.transport.ReplicaSource.Requirement;
+import io.ottla.replication.transport.TransportEndpoint;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.nio.ByteBuffer;
@@ -33,116 +33,126 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The link to a broker on another machine. Thread-safe.
+ * A {@link BrokerLink} to a broker on another node. Thread-safe.
  *
- * <p>A virtual thread asks the broker five times a second for its state, so {@link #status} never
- * waits for the network. A broker that has not answered for a second counts as absent, or for
- * longer if its last answer was slow.
+ * <p>A virtual thread polls the broker's status five times per second, so {@link #status} never
+ * blocks on the network. A broker is considered absent after one second without a response. That
+ * period is extended if its last response was slow.
  */
-public final class RemoteLink implements BrokerLink, TransportEnd, AutoCloseable {
+public final class RemoteLink implements BrokerLink, TransportEndpoint, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RemoteLink.class);
-  private static final Duration CALL_LIMIT = Duration.ofSeconds(1);
-  private static final long ASK_EVERY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-  private static final long REPORT_HOLDS_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(1);
+  private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final long REPORT_TTL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** The pause after a failure before the next connection is tried. */
-  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  /** Delay before reconnecting after a failure. */
+  private static final long RECONNECT_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-  /** A leader sends heartbeats more often than that, so what is idle for longer has no leader. */
-  private static final long ABANDONED_NANOS = TimeUnit.SECONDS.toNanos(30);
+  /**
+   * Leaders send heartbeats more often than this, so a link that is idle for longer is no longer in
+   * use.
+   */
+  private static final long IDLE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  /** So many answers in a row must be slow, so that a process that stood still is not slow. */
-  private static final int SLOW_ANSWERS = 3;
+  /**
+   * Consecutive slow responses required to consider the broker slow, so that a single process pause
+   * does not count.
+   */
+  private static final int MIN_SLOW_RESPONSES = 3;
 
   private final ClusterNetwork network;
-  private final int ownBrokerId;
+  private final int localBrokerId;
   private final int brokerId;
   private final PeerClient client;
-  private final Duration replyLimit;
-  private final LeaderLoss loss;
+  private final Duration appendTimeout;
+  private final LeaderFailureDetector failureDetector;
   private final Set<RemoteReplica> replicas = ConcurrentHashMap.newKeySet();
-  private final PeerLatency reports = new PeerLatency(SLOW_ANSWERS);
+  private final PeerLatency reportLatency = new PeerLatency(MIN_SLOW_RESPONSES);
 
-  /** Votes wait for the other broker's disk, so they may be slow between quick reports. */
-  private final PeerLatency votes = new PeerLatency(SLOW_ANSWERS);
+  /**
+   * Tracked separately, because votes wait for the remote disk and can be slow while status reports
+   * are fast.
+   */
+  private final PeerLatency voteLatency = new PeerLatency(MIN_SLOW_RESPONSES);
 
-  private volatile LastReport heard = new LastReport(BrokerReport.NONE, System.nanoTime());
-  private volatile long failedNanos = System.nanoTime() - PAUSE_NANOS;
+  private volatile CachedReport cachedReport =
+      new CachedReport(BrokerReport.NONE, System.nanoTime());
+  private volatile long lastFailureNanos = System.nanoTime() - RECONNECT_BACKOFF_NANOS;
   private volatile boolean closed;
 
-  /** The time at which the last quick report came. */
-  private volatile long awakeNanos = System.nanoTime();
+  /** When the last fast status report was received. */
+  private volatile long lastFastReportNanos = System.nanoTime();
 
-  private record LastReport(BrokerReport report, long holdsUntilNanos) {}
+  private record CachedReport(BrokerReport report, long expiresAtNanos) {}
 
   private RemoteLink(
       ClusterNetwork network,
-      int ownBrokerId,
+      int localBrokerId,
       int brokerId,
       PeerClient client,
-      Duration replyLimit) {
+      Duration appendTimeout) {
     this.network = network;
-    this.ownBrokerId = ownBrokerId;
+    this.localBrokerId = localBrokerId;
     this.brokerId = brokerId;
     this.client = client;
-    this.replyLimit = replyLimit;
-    this.loss = new LeaderLoss(network, ownBrokerId, brokerId);
+    this.appendTimeout = appendTimeout;
+    this.failureDetector = new LeaderFailureDetector(network, localBrokerId, brokerId);
   }
 
   /**
-   * Makes a broker on another machine known to the broker here.
+   * Registers a remote broker with the network and starts polling its status.
    *
-   * @param client the client of the broker's {@link RaftInbox}; the link closes it
-   * @param replyLimit the time after which entries without a reply are sent again
+   * @param client the client for the broker's {@link RaftInbox}; closed together with the link
+   * @param appendTimeout the time after which unacknowledged entries are resent
    */
   public static RemoteLink connect(
       ClusterNetwork network,
-      int ownBrokerId,
+      int localBrokerId,
       int brokerId,
       PeerClient client,
-      Duration replyLimit) {
-    RemoteLink link = new RemoteLink(network, ownBrokerId, brokerId, client, replyLimit);
+      Duration appendTimeout) {
+    RemoteLink link = new RemoteLink(network, localBrokerId, brokerId, client, appendTimeout);
     network.connect(link, link);
-    Thread.ofVirtual().name("broker-report-" + brokerId).start(link::listen);
+    Thread.ofVirtual().name("broker-report-" + brokerId).start(link::pollLoop);
     return link;
   }
 
-  private void listen() {
+  private void pollLoop() {
     while (!closed) {
-      if (!hasReported()) {
-        // The connection may have ended with a process whose successor listens already.
-        hasReported();
+      if (!tryFetchReport()) {
+        // Retry once: the connection may be stale because the remote process has restarted.
+        tryFetchReport();
       }
       replicas.stream()
-          .filter(each -> !each.isOpen() || each.idleNanos() > ABANDONED_NANOS)
+          .filter(replica -> !replica.isOpen() || replica.idleNanos() > IDLE_TIMEOUT_NANOS)
           .forEach(this::drop);
-      LockSupport.parkNanos(ASK_EVERY_NANOS);
+      LockSupport.parkNanos(POLL_INTERVAL_NANOS);
     }
   }
 
-  private boolean hasReported() {
+  private boolean tryFetchReport() {
     try {
-      long begunNanos = System.nanoTime();
-      Frame answer = client.call(BrokerRpc.REPORT.frame(new byte[0]), CALL_LIMIT);
+      long startNanos = System.nanoTime();
+      Frame response = client.call(BrokerRpc.REPORT.frame(new byte[0]), CALL_TIMEOUT);
       long now = System.nanoTime();
-      reports.answered(begunNanos, now);
-      if (now - begunNanos < ASK_EVERY_NANOS) {
-        awakeNanos = now;
+      reportLatency.recordResponse(startNanos, now);
+      if (now - startNanos < POLL_INTERVAL_NANOS) {
+        lastFastReportNanos = now;
       }
-      long untilNanos = now + REPORT_HOLDS_NANOS + 2 * (now - begunNanos);
-      heard = new LastReport(BrokerReport.parse(bytes(answer)), untilNanos);
-      loss.answered();
+      long expiresAtNanos = now + REPORT_TTL_NANOS + 2 * (now - startNanos);
+      cachedReport = new CachedReport(BrokerReport.parse(bodyBytes(response)), expiresAtNanos);
+      failureDetector.onResponse();
       return true;
     } catch (ConnectException e) {
-      loss.refused();
+      failureDetector.onConnectionRefused();
     } catch (IOException | RuntimeException e) {
-      LOG.debug("no report: broker={}", brokerId, e);
+      LOG.debug("failed to fetch broker status: broker={}", brokerId, e);
     }
     return false;
   }
 
-  private static byte[] bytes(Frame answer) {
-    ByteBuffer body = answer.body();
+  private static byte[] bodyBytes(Frame response) {
+    ByteBuffer body = response.body();
     byte[] bytes = new byte[body.remaining()];
     body.get(bytes);
     return bytes;
@@ -154,9 +164,9 @@ public final class RemoteLink implements BrokerLink, TransportEnd, AutoCloseable
   }
 
   private BrokerReport report() {
-    LastReport last = heard;
-    boolean holds = System.nanoTime() - last.holdsUntilNanos() < 0;
-    return holds ? last.report() : BrokerReport.NONE;
+    CachedReport cached = cachedReport;
+    boolean isFresh = System.nanoTime() - cached.expiresAtNanos() < 0;
+    return isFresh ? cached.report() : BrokerReport.NONE;
   }
 
   @Override
@@ -165,14 +175,14 @@ public final class RemoteLink implements BrokerLink, TransportEnd, AutoCloseable
   }
 
   @Override
-  public boolean isDistant() {
+  public boolean isRemote() {
     return true;
   }
 
   @Override
-  public Duration answerTime() {
+  public Duration responseLatency() {
     long now = System.nanoTime();
-    return Collections.max(List.of(reports.at(now), votes.at(now)));
+    return Collections.max(List.of(reportLatency.estimate(now), voteLatency.estimate(now)));
   }
 
   @Override
@@ -192,87 +202,91 @@ public final class RemoteLink implements BrokerLink, TransportEnd, AutoCloseable
 
   @Override
   public ReplicaLink link(RaftGroupId group) throws IOException {
-    if (closed || System.nanoTime() - failedNanos < PAUSE_NANOS) {
-      throw new IOException("broker " + brokerId + " could not be reached just now");
+    if (closed || System.nanoTime() - lastFailureNanos < RECONNECT_BACKOFF_NANOS) {
+      throw new IOException("broker " + brokerId + " is currently unreachable");
     }
     RemoteReplica replica =
-        new RemoteReplica(client, group, replyLimit, () -> failedNanos = System.nanoTime());
+        new RemoteReplica(client, group, appendTimeout, () -> lastFailureNanos = System.nanoTime());
     replicas.add(replica);
     return replica;
   }
 
   @Override
   public RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException {
-    long begunNanos = System.nanoTime();
-    Frame answer = client.call(BrokerRpc.VOTE.frame(request), CALL_LIMIT);
+    long startNanos = System.nanoTime();
+    Frame response = client.call(BrokerRpc.VOTE.frame(request), CALL_TIMEOUT);
     if (!request.getPreVote()) {
-      // Only the wait beside quick reports counts. The rest may be a process that stood still.
-      votes.answered(begunNanos, begunNanos + Math.max(0, awakeNanos - begunNanos));
+      // Count only the time up to the last fast status report. The rest may be a process pause.
+      voteLatency.recordResponse(
+          startNanos, startNanos + Math.max(0, lastFastReportNanos - startNanos));
     }
-    return RequestVoteReplyProto.parseFrom(answer.body());
+    return RequestVoteReplyProto.parseFrom(response.body());
   }
 
   @Override
-  public StartLeaderElectionReplyProto stand(StartLeaderElectionRequestProto request)
+  public StartLeaderElectionReplyProto startElection(StartLeaderElectionRequestProto request)
       throws IOException {
     return StartLeaderElectionReplyProto.parseFrom(
-        client.call(BrokerRpc.STAND.frame(request), CALL_LIMIT).body());
+        client.call(BrokerRpc.START_ELECTION.frame(request), CALL_TIMEOUT).body());
   }
 
   @Override
   public void rebuildLagging(int group) {
-    rebuild(group, TermIndex.INITIAL_VALUE);
+    requestRebuild(group, TermIndex.INITIAL_VALUE);
   }
 
   @Override
-  public void rebuildLost(int group, TermIndex acked) {
-    rebuild(group, acked);
+  public void rebuildIfMissing(int group, TermIndex acked) {
+    requestRebuild(group, acked);
   }
 
-  /** Asks on a thread of its own. If the call fails, the leader finds the same again. */
-  private void rebuild(int group, TermIndex lost) {
+  /**
+   * Requests a rebuild asynchronously. If the call fails, the leader detects the same condition
+   * again and repeats the request.
+   */
+  private void requestRebuild(int group, TermIndex lostEntry) {
     Frame request = BrokerRpc.REBUILD.frame(new byte[Integer.BYTES + 2 * Long.BYTES]);
-    request.body().putInt(group).putLong(lost.getTerm()).putLong(lost.getIndex());
+    request.body().putInt(group).putLong(lostEntry.getTerm()).putLong(lostEntry.getIndex());
     Thread.startVirtualThread(
         () -> {
           try {
-            var _ = client.call(request, CALL_LIMIT);
+            var _ = client.call(request, CALL_TIMEOUT);
           } catch (IOException e) {
-            LOG.debug("not told to rebuild: broker={} group={}", brokerId, group, e);
+            LOG.debug("failed to request rebuild: broker={} group={}", brokerId, group, e);
           }
         });
   }
 
   @Override
-  public Optional<ReplicaSource> source(int group, Needed needed) throws IOException {
+  public Optional<ReplicaSource> openSource(int group, Requirement requirement) throws IOException {
     byte[] request =
         ByteBuffer.allocate(2 * Integer.BYTES + 2 * Long.BYTES + 1)
             .putInt(group)
-            .putInt(ownBrokerId)
-            .putLong(needed.journalEnd().getTerm())
-            .putLong(needed.journalEnd().getIndex())
-            .put((byte) (needed.lost() ? 1 : 0))
+            .putInt(localBrokerId)
+            .putLong(requirement.journalEnd().getTerm())
+            .putLong(requirement.journalEnd().getIndex())
+            .put((byte) (requirement.mayHaveAckedMore() ? 1 : 0))
             .array();
     return RemoteReplicaSource.open(
-        client, brokerId, network.spec(group), BrokerRpc.SOURCE.frame(request));
+        client, brokerId, network.spec(group), BrokerRpc.OPEN_SOURCE.frame(request));
   }
 
   @Override
-  public void endLinks(RaftGroupId group) {
-    replicas.stream().filter(each -> each.group().equals(group)).forEach(this::drop);
+  public void closeLinks(RaftGroupId group) {
+    replicas.stream().filter(replica -> replica.group().equals(group)).forEach(this::drop);
   }
 
   @Override
-  public void forceVote(GroupSpec spec) {
-    throw new IllegalStateException("each broker forces its own votes");
+  public void syncVote(GroupSpec spec) {
+    throw new IllegalStateException("cannot fsync the vote of a remote broker");
   }
 
   @Override
-  public void voted(GroupSpec spec) {
-    throw new IllegalStateException("each broker notes its own votes");
+  public void onVoted(GroupSpec spec) {
+    throw new IllegalStateException("cannot record the vote of a remote broker");
   }
 
-  /** Makes the broker unknown here. */
+  /** Unregisters the broker from the network and closes its connections. */
   @Override
   public void close() {
     closed = true;

@@ -13,43 +13,46 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The link of one leader to a replica on another machine, with a {@link SerialRpcSender} for
- * entries and one for what goes beside them. Thread-safe. {@link #append} never waits.
+ * A leader's link to a replica on another node, with one {@link SerialRpcSender} for entries and
+ * one for heartbeats. Thread-safe. {@link #append} never blocks.
  *
- * <p>Once anything fails, the link is closed, and its leader takes another one. So a request that
- * got no reply in time is never followed by another one on the same connection. Connections that
- * hang in a cut network are not used again when the network is back.
+ * <p>Any failure closes the link, and the leader opens a new one. A request that timed out is
+ * therefore never followed by another on the same connection, and connections that hung during a
+ * network partition are not reused after it heals.
  *
- * <p>What goes beside the entries uses the connections that the client keeps. So a new leader is
- * heard at once, however long the handshake for its entries takes.
+ * <p>Heartbeats use the client's pooled connections, so a new leader reaches the follower
+ * immediately, however long the handshake of the connection for entries takes.
  */
 final class RemoteReplica implements ReplicaLink {
-  /** The time for the reply to an empty request, which waits for no disk. */
-  private static final Duration EMPTY_LIMIT = Duration.ofSeconds(1);
+  /** Timeout for a request without entries, which involves no disk I/O. */
+  private static final Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(1);
 
   private final RaftGroupId group;
-  private final Duration replyLimit;
-  private final Runnable onFailed;
-  private final SerialRpcSender entries;
-  private final SerialRpcSender beside;
+  private final Duration appendTimeout;
+  private final Runnable onFailure;
+  private final SerialRpcSender entrySender;
+  private final SerialRpcSender heartbeatSender;
   private volatile boolean closed;
-  private volatile long usedNanos = System.nanoTime();
+  private volatile long lastUsedNanos = System.nanoTime();
 
   /**
-   * @param replyLimit the time after which a request with entries counts as lost
-   * @param onFailed called when the link closes itself
+   * Creates a link that connects on first use.
+   *
+   * @param appendTimeout the timeout for a request with entries
+   * @param onFailure called when a failure closes the link
    */
-  RemoteReplica(PeerClient client, RaftGroupId group, Duration replyLimit, Runnable onFailed) {
+  RemoteReplica(PeerClient client, RaftGroupId group, Duration appendTimeout, Runnable onFailure) {
     this.group = group;
-    this.replyLimit = replyLimit;
-    this.onFailed = onFailed;
-    this.entries = lane(client, "raft-entries", true);
-    this.beside = lane(client, "raft-notices", false);
+    this.appendTimeout = appendTimeout;
+    this.onFailure = onFailure;
+    this.entrySender = newSender(client, "raft-entries", true);
+    this.heartbeatSender = newSender(client, "raft-notices", false);
   }
 
-  private static SerialRpcSender lane(PeerClient client, String name, boolean hasOwnConnection) {
+  private static SerialRpcSender newSender(
+      PeerClient client, String threadName, boolean useDedicatedConnection) {
     return new SerialRpcSender(
-        client, Thread.ofPlatform().daemon().name(name).factory(), hasOwnConnection);
+        client, Thread.ofPlatform().daemon().name(threadName).factory(), useDedicatedConnection);
   }
 
   RaftGroupId group() {
@@ -58,24 +61,24 @@ final class RemoteReplica implements ReplicaLink {
 
   /** Returns the time since the last request. */
   long idleNanos() {
-    return System.nanoTime() - usedNanos;
+    return System.nanoTime() - lastUsedNanos;
   }
 
   @Override
   public CompletableFuture<AppendEntriesReplyProto> append(
-      AppendEntriesRequestProto request, long leaderEnd, Lane lane) {
-    usedNanos = System.nanoTime();
-    Duration limit = request.getEntriesCount() == 0 ? EMPTY_LIMIT : replyLimit;
-    BrokerRpc call = lane == Lane.ENTRIES ? BrokerRpc.APPEND : BrokerRpc.NOTICE;
-    return (lane == Lane.ENTRIES ? entries : beside)
-        .call(() -> call.frame(leaderEnd, request), limit)
-        .thenApply(RemoteReplica::reply)
+      AppendEntriesRequestProto request, long leaderLastIndex, Lane lane) {
+    lastUsedNanos = System.nanoTime();
+    Duration timeout = request.getEntriesCount() == 0 ? HEARTBEAT_TIMEOUT : appendTimeout;
+    BrokerRpc rpc = lane == Lane.ENTRIES ? BrokerRpc.APPEND : BrokerRpc.HEARTBEAT;
+    return (lane == Lane.ENTRIES ? entrySender : heartbeatSender)
+        .call(() -> rpc.frame(leaderLastIndex, request), timeout)
+        .thenApply(RemoteReplica::parseReply)
         .whenComplete((_, failure) -> closeIfFailed(failure));
   }
 
-  private static AppendEntriesReplyProto reply(Frame answer) {
+  private static AppendEntriesReplyProto parseReply(Frame response) {
     try {
-      return AppendEntriesReplyProto.parseFrom(answer.body());
+      return AppendEntriesReplyProto.parseFrom(response.body());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -84,7 +87,7 @@ final class RemoteReplica implements ReplicaLink {
   private void closeIfFailed(@Nullable Throwable failure) {
     if (failure != null) {
       close();
-      onFailed.run();
+      onFailure.run();
     }
   }
 
@@ -94,14 +97,14 @@ final class RemoteReplica implements ReplicaLink {
   }
 
   @Override
-  public boolean isDistant() {
+  public boolean isRemote() {
     return true;
   }
 
-  /** Ends the requests that are under way. No reply counts from now on. */
+  /** Aborts in-flight requests. Later replies are ignored. */
   void close() {
     closed = true;
-    entries.close();
-    beside.close();
+    entrySender.close();
+    heartbeatSender.close();
   }
 }

@@ -3,7 +3,7 @@ package io.ottla.replication.remote;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicatedState.PinnedFile;
-import io.ottla.replication.rpc.CallRefusedException;
+import io.ottla.replication.rpc.CallRejectedException;
 import io.ottla.replication.rpc.Frame;
 import io.ottla.replication.rpc.PeerClient;
 import io.ottla.replication.transport.ReplicaSource;
@@ -17,69 +17,80 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A checkpoint on another machine, with its files. One owner at a time.
+ * A rebuild source that reads a checkpoint and its files from another node. Not thread-safe.
  *
- * <p>A read that failed on its way is repeated, so a copy goes on after a cut. Each piece is
- * checked on its way, and each file once it is copied.
+ * <p>Reads are retried after network errors, so a copy survives a disconnect. Each chunk is
+ * checksummed in transit, and each file is verified once it has been copied.
  */
 final class RemoteReplicaSource implements ReplicaSource {
-  static final byte READ = 0;
-  static final byte GONE = 1;
-  static final byte BUSY = 2;
+  static final byte STATUS_OK = 0;
+  static final byte STATUS_FILE_MISSING = 1;
+  static final byte STATUS_BUSY = 2;
 
-  private static final Duration READ_LIMIT = Duration.ofSeconds(10);
+  private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
 
-  /** The time for making a checkpoint. If it is not enough, the next try finds it made. */
-  private static final Duration SOURCE_LIMIT = Duration.ofMinutes(1);
+  /**
+   * Time allowed for the source to take a checkpoint. After a timeout, the next attempt finds the
+   * checkpoint already taken.
+   */
+  private static final Duration OPEN_TIMEOUT = Duration.ofMinutes(1);
 
-  private static final long TRY_NANOS = TimeUnit.SECONDS.toNanos(30);
-  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long RETRY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long RETRY_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final PeerClient client;
   private final int brokerId;
-  private final long lease;
+  private final long leaseId;
   private final Checkpoint checkpoint;
 
-  private RemoteReplicaSource(PeerClient client, int brokerId, long lease, Checkpoint checkpoint) {
+  private RemoteReplicaSource(
+      PeerClient client, int brokerId, long leaseId, Checkpoint checkpoint) {
     this.client = client;
     this.brokerId = brokerId;
-    this.lease = lease;
+    this.leaseId = leaseId;
     this.checkpoint = checkpoint;
   }
 
   /**
-   * Takes a source from a broker. Returns empty while the broker has none that is enough.
+   * Leases a source from a broker and downloads its checkpoint.
    *
-   * @param request asks for the source
+   * @param request the {@link BrokerRpc#OPEN_SOURCE} request
+   * @return the source, or empty if the broker has no sufficiently recent checkpoint
    */
   static Optional<ReplicaSource> open(
       PeerClient client, int brokerId, GroupSpec spec, Frame request) throws IOException {
-    ByteBuffer answer = client.call(request, SOURCE_LIMIT).body();
-    long lease = answer.getLong();
-    int sizeBytes = answer.getInt();
-    if (lease == 0) {
+    ByteBuffer response = client.call(request, OPEN_TIMEOUT).body();
+    long leaseId = response.getLong();
+    int sizeBytes = response.getInt();
+    if (leaseId == 0) {
       return Optional.empty();
     }
     try {
       ByteBuffer bytes = ByteBuffer.allocate(sizeBytes);
       while (bytes.hasRemaining()) {
-        if (read(client, lease, PinnedSources.CHECKPOINT, bytes, bytes.position()) == 0) {
-          throw new IOException("a checkpoint of broker " + brokerId + " is short");
+        if (read(client, leaseId, PinnedSources.CHECKPOINT_FILE_NUMBER, bytes, bytes.position())
+            == 0) {
+          throw new IOException("checkpoint from broker " + brokerId + " is truncated");
         }
       }
       Checkpoint checkpoint =
           Checkpoint.parse(spec.id(), bytes.array())
-              .filter(RemoteReplicaSource::staysBelow)
-              .orElseThrow(() -> new IOException("not a checkpoint of group " + spec.number()));
-      return Optional.of(new RemoteReplicaSource(client, brokerId, lease, checkpoint));
+              .filter(RemoteReplicaSource::hasSafePaths)
+              .orElseThrow(
+                  () ->
+                      new IOException("received an invalid checkpoint for group " + spec.number()));
+      return Optional.of(new RemoteReplicaSource(client, brokerId, leaseId, checkpoint));
     } catch (IOException | RuntimeException e) {
-      release(client, lease);
+      release(client, leaseId);
       throw e;
     }
   }
 
-  /** Returns whether all files of a checkpoint lie below the broker's directory. */
-  private static boolean staysBelow(Checkpoint checkpoint) {
+  /**
+   * Returns whether all files of the checkpoint are inside the broker directory, to prevent path
+   * traversal.
+   */
+  private static boolean hasSafePaths(Checkpoint checkpoint) {
     return checkpoint.files().stream()
         .map(PinnedFile::path)
         .allMatch(
@@ -102,57 +113,57 @@ final class RemoteReplicaSource implements ReplicaSource {
 
   @Override
   public int read(PinnedFile file, ByteBuffer target, long positionBytes) throws IOException {
-    int number = checkpoint.files().indexOf(file);
+    int fileNumber = checkpoint.files().indexOf(file);
     long startedNanos = System.nanoTime();
     while (true) {
       try {
-        return read(client, lease, number, target, positionBytes);
-      } catch (CallRefusedException | NoSuchFileException e) {
+        return read(client, leaseId, fileNumber, target, positionBytes);
+      } catch (CallRejectedException | NoSuchFileException e) {
         throw e;
       } catch (IOException e) {
-        if (System.nanoTime() - startedNanos > TRY_NANOS
+        if (System.nanoTime() - startedNanos > RETRY_TIMEOUT_NANOS
             || Thread.currentThread().isInterrupted()) {
           throw e;
         }
-        LockSupport.parkNanos(PAUSE_NANOS);
+        LockSupport.parkNanos(RETRY_BACKOFF_NANOS);
       }
     }
   }
 
   private static int read(
-      PeerClient client, long lease, int number, ByteBuffer target, long positionBytes)
+      PeerClient client, long leaseId, int fileNumber, ByteBuffer target, long positionBytes)
       throws IOException {
     byte[] request = new byte[2 * Long.BYTES + 2 * Integer.BYTES];
     ByteBuffer.wrap(request)
-        .putLong(lease)
-        .putInt(number)
+        .putLong(leaseId)
+        .putInt(fileNumber)
         .putLong(positionBytes)
         .putInt(target.remaining());
-    ByteBuffer answer = client.call(BrokerRpc.READ.frame(request), READ_LIMIT).body();
-    byte result = answer.get();
-    if (result == GONE) {
-      throw new NoSuchFileException("file " + number + " of the checkpoint is gone");
+    ByteBuffer response = client.call(BrokerRpc.READ.frame(request), READ_TIMEOUT).body();
+    byte status = response.get();
+    if (status == STATUS_FILE_MISSING) {
+      throw new NoSuchFileException("file " + fileNumber + " of the checkpoint no longer exists");
     }
-    if (result == BUSY) {
-      throw new IOException("the source still waits for its disk");
+    if (status == STATUS_BUSY) {
+      throw new IOException("the source is still blocked on an earlier disk read");
     }
-    int count = answer.remaining();
-    target.put(answer);
-    return count;
+    int bytesRead = response.remaining();
+    target.put(response);
+    return bytesRead;
   }
 
   @Override
   public void close() {
-    release(client, lease);
+    release(client, leaseId);
   }
 
-  /** Releases the source. If the call fails, the lease ends by itself. */
-  private static void release(PeerClient client, long lease) {
+  /** Releases the lease on a best-effort basis. */
+  private static void release(PeerClient client, long leaseId) {
     try {
-      byte[] request = ByteBuffer.allocate(Long.BYTES).putLong(lease).array();
-      var _ = client.call(BrokerRpc.RELEASE.frame(request), READ_LIMIT);
+      byte[] request = ByteBuffer.allocate(Long.BYTES).putLong(leaseId).array();
+      var _ = client.call(BrokerRpc.RELEASE.frame(request), READ_TIMEOUT);
     } catch (IOException e) {
-      // The other broker will notice that nobody reads.
+      // The lease expires once reads stop.
     }
   }
 }

@@ -12,87 +12,83 @@ import java.util.concurrent.ThreadFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A thread that makes calls to one service, one after the other. It has a connection of its own, or
- * uses those that its client keeps. Thread-safe; callers never wait.
+ * Sends RPCs to one service sequentially from a background thread, over either a dedicated
+ * connection or the client's pool. Thread-safe; callers never block.
  *
- * <p>The thread is one of the operating system. A virtual thread for each call needs three more
- * thread switches until its caller has the answer, and they cost more than the call itself.
+ * <p>Uses a platform thread. A virtual thread per call would add three context switches before the
+ * caller gets the response, which cost more than the call itself.
  *
- * <p>Always true: each call gets an answer or a failure, also if the lane is closed.
+ * <p>Invariant: every call completes with a response or an exception, even if the sender is closed.
  */
 final class SerialRpcSender implements AutoCloseable {
   private final PeerClient client;
-  private final ThreadFactory threads;
-  private final boolean hasOwnConnection;
-  private final BlockingQueue<QueuedCall> waiting = new LinkedBlockingQueue<>();
+  private final ThreadFactory threadFactory;
+  private final boolean useDedicatedConnection;
+  private final BlockingQueue<QueuedCall> queue = new LinkedBlockingQueue<>();
   private volatile @Nullable PeerConnection connection;
   private volatile boolean closed;
 
   /** Guarded by this. */
-  private boolean hasThread;
+  private boolean threadStarted;
 
-  /** Makes the request, as this may take a while for many entries. */
+  /** Builds a request on the sender thread, since serializing many entries can be slow. */
   interface FrameSupplier {
     Frame frame() throws IOException;
   }
 
   private record QueuedCall(
-      FrameSupplier request, Duration limit, CompletableFuture<Frame> answer) {}
+      FrameSupplier request, Duration timeout, CompletableFuture<Frame> response) {}
 
-  /** Wakes the thread, so that it ends. */
-  private static final QueuedCall END =
+  /** Enqueued on close to wake the sender thread so that it exits. */
+  private static final QueuedCall POISON_PILL =
       new QueuedCall(
           () -> {
-            throw new IOException("the lane is closed");
+            throw new IOException("the RPC sender is closed");
           },
           Duration.ZERO,
           new CompletableFuture<>());
 
-  /**
-   * Creates a lane that connects at its first call.
-   *
-   * @param threads makes the lane's thread at the first call
-   */
-  SerialRpcSender(PeerClient client, ThreadFactory threads, boolean hasOwnConnection) {
-    this.hasOwnConnection = hasOwnConnection;
+  /** Creates a sender that starts its thread and connects on the first call. */
+  SerialRpcSender(PeerClient client, ThreadFactory threadFactory, boolean useDedicatedConnection) {
+    this.useDedicatedConnection = useDedicatedConnection;
     this.client = client;
-    this.threads = threads;
+    this.threadFactory = threadFactory;
   }
 
   /**
-   * Sends a request after those before it.
+   * Enqueues a request. Requests are sent in order.
    *
-   * @param limit the usual time for the answer, once the request's turn has come
+   * @param timeout the base response timeout, excluding time spent in the queue
    */
-  CompletableFuture<Frame> call(FrameSupplier request, Duration limit) {
-    CompletableFuture<Frame> answer = new CompletableFuture<>();
+  CompletableFuture<Frame> call(FrameSupplier request, Duration timeout) {
+    CompletableFuture<Frame> response = new CompletableFuture<>();
     try {
       ensureThread();
-    } catch (OutOfMemoryError e) { // the system lets this process have no more threads
-      answer.completeExceptionally(new IOException("no thread for calls to another node", e));
-      return answer;
+    } catch (OutOfMemoryError e) { // The process has reached its thread limit.
+      response.completeExceptionally(new IOException("failed to start the RPC sender thread", e));
+      return response;
     }
-    waiting.add(new QueuedCall(request, limit, answer));
+    queue.add(new QueuedCall(request, timeout, response));
     if (closed) {
-      failAll(); // the thread may have ended before
+      failAll(); // The sender thread may already have exited.
     }
-    return answer;
+    return response;
   }
 
   private synchronized void ensureThread() {
-    if (!hasThread && !closed) {
-      threads.newThread(this::run).start();
-      hasThread = true;
+    if (!threadStarted && !closed) {
+      threadFactory.newThread(this::run).start();
+      threadStarted = true;
     }
   }
 
   private void run() {
     while (!closed) {
       try {
-        QueuedCall next = waiting.take();
+        QueuedCall next = queue.take();
         exchange(next);
       } catch (InterruptedException e) {
-        close(); // nobody interrupts it, but then it has to end
+        close(); // Interrupts are not expected; treat one as a shutdown.
       }
     }
     failAll();
@@ -100,43 +96,43 @@ final class SerialRpcSender implements AutoCloseable {
 
   private void exchange(QueuedCall call) {
     try {
-      Frame answer =
-          hasOwnConnection
-              ? connected().call(call.request().frame(), client.limit(call.limit()))
-              : client.call(call.request().frame(), call.limit());
-      call.answer().complete(answer);
-    } catch (Throwable e) { // whatever it is, the caller must learn that there is no answer
-      call.answer().completeExceptionally(e);
+      Frame response =
+          useDedicatedConnection
+              ? ensureConnected().call(call.request().frame(), client.adjustTimeout(call.timeout()))
+              : client.call(call.request().frame(), call.timeout());
+      call.response().complete(response);
+    } catch (Throwable e) { // The future must complete on any failure.
+      call.response().completeExceptionally(e);
     }
   }
 
-  private PeerConnection connected() throws IOException {
-    PeerConnection found = connection;
-    if (found == null) {
-      found = client.connect(() -> !closed);
-      connection = found;
+  private PeerConnection ensureConnected() throws IOException {
+    PeerConnection current = connection;
+    if (current == null) {
+      current = client.connect(() -> !closed);
+      connection = current;
     }
     if (closed) {
-      found.close();
+      current.close();
       throw new IOException("the link is closed");
     }
-    return found;
+    return current;
   }
 
   private void failAll() {
-    for (QueuedCall left = waiting.poll(); left != null; left = waiting.poll()) {
-      left.answer().completeExceptionally(new IOException("the link is closed"));
+    for (QueuedCall call = queue.poll(); call != null; call = queue.poll()) {
+      call.response().completeExceptionally(new IOException("the link is closed"));
     }
   }
 
-  /** Ends all calls. One that is under way on a kept connection may still be answered. */
+  /** Fails all pending calls. A call in flight on a pooled connection may still succeed. */
   @Override
   public void close() {
     closed = true;
-    PeerConnection found = connection;
-    if (found != null) {
-      found.close();
+    PeerConnection current = connection;
+    if (current != null) {
+      current.close();
     }
-    waiting.add(END);
+    queue.add(POISON_PILL);
   }
 }

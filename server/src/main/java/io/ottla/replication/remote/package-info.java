@@ -1,7 +1,7 @@
 /**
- * The links to brokers of the same cluster on other machines, and what answers there. A {@link
- * io.ottla.replication.remote.RemoteLink} calls the {@link io.ottla.replication.remote.RaftInbox}
- * of its broker over the peer port.
+ * The client and server sides of replication between brokers on different nodes. A {@link
+ * io.ottla.replication.remote.RemoteLink} calls the remote broker's {@link
+ * io.ottla.replication.remote.RaftInbox} over the peer port.
  */
 @NullMarked
 package io.ottla.replication.remote;

@@ -10,7 +10,7 @@ import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.api.ReplicatedState;
 import io.ottla.replication.api.ReplicatedState.Capture;
 import io.ottla.replication.api.ReplicatedState.LostReplicaException;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.journal.AckWatermark;
 import io.ottla.replication.journal.Envelope;
 import java.io.IOException;
@@ -50,71 +50,78 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One replica of a group, which connects Ratis with the replicated state. It applies entries, marks
- * rounds when they enter the journal, and reports when it leads.
+ * One replica of a group, which adapts a {@link ReplicatedState} to the Ratis state machine
+ * interface. Applies entries, records the index of each proposal when it is appended, and reports
+ * leadership changes.
  *
  * <h2>Threads</h2>
  *
- * Ratis' updater thread applies, any thread submits, and the broker's chores thread captures. The
- * lock {@code applyTurn} keeps applying and capturing apart.
+ * The Ratis updater thread applies entries, any thread may submit proposals, and the broker's
+ * maintenance thread captures state. {@code applyLock} makes applying and capturing mutually
+ * exclusive.
  *
  * <h2>Failure</h2>
  *
- * The first error of the state or of the journal fails the broker, because only a new start may
- * judge its files. If the state reports that this replica is lost, the replica applies nothing more
- * and is rebuilt. The broker's other replicas then go on.
+ * The first state machine or journal error fails the broker, because the files cannot be trusted
+ * until a restart has validated them. If the state machine reports data loss instead, this replica
+ * stops applying entries and is rebuilt, while the broker's other replicas keep running.
  */
-public final class GroupReplica extends JournalledState {
+public final class GroupReplica extends JournalledStateMachine {
   private static final Logger LOG = LoggerFactory.getLogger(GroupReplica.class);
-  private static final String ABANDONED = "its leader's broker has ended";
+  private static final String BROKER_STOPPED_REASON = "the leader's broker has stopped";
 
   private final int brokerId;
   private final GroupSpec spec;
   private final ReplicatedState state;
-  private final LocalReplicationGroup led;
+  private final LocalReplicationGroup group;
   private final AppendTimes appendTimes;
-  private final FailureListener onFailed;
-  private final Submissions submissions = new Submissions(e -> fail("a submission failed", e));
-  private final ReentrantLock applyTurn = new ReentrantLock();
-  private final AtomicLong journalledBytes = new AtomicLong();
+  private final FailureListener failureListener;
+  private final Submissions submissions =
+      new Submissions(e -> fail("failed to submit a proposal", e));
+  private final ReentrantLock applyLock = new ReentrantLock();
+  private final AtomicLong bytesSinceCapture = new AtomicLong();
   private final EntryStamps stamps = new EntryStamps();
   private volatile RaftServer.@Nullable Division division;
-  private volatile Checkpointed newest = new Checkpointed(TermIndex.INITIAL_VALUE);
-  private volatile long configuredTerm;
+  private volatile CheckpointSnapshot latestSnapshot =
+      new CheckpointSnapshot(TermIndex.INITIAL_VALUE);
+  private volatile long configurationTerm;
 
-  /** The argument of {@link #onLeaderContact}; the highest number before the first contact. */
-  private volatile long leaderEndAtContact = Long.MAX_VALUE;
+  /**
+   * The index that must be applied for the replica to be up to date. {@link Long#MAX_VALUE} until
+   * the first {@link #onLeaderContact}.
+   */
+  private volatile long catchUpIndex = Long.MAX_VALUE;
 
   private volatile boolean closeExpected;
   private volatile boolean abandoned;
-  private volatile boolean lost;
+  private volatile boolean hasLostData;
 
-  private final ReplicaProgress pulse = new ReplicaProgress();
-  private final LeadershipConfirmation proof;
+  private final ReplicaProgress progress = new ReplicaProgress();
+  private final LeadershipConfirmation leadershipConfirmation;
 
-  /** The reason why the state must not be touched any more. Guarded by {@link #applyTurn}. */
-  private @Nullable Throwable broken;
+  /** The failure that made the state machine unusable, or null. Guarded by {@link #applyLock}. */
+  private @Nullable Throwable stateFailure;
 
   public GroupReplica(
       int brokerId,
       GroupSpec spec,
       Disk disk,
       ReplicatedState state,
-      LocalReplicationGroup led,
+      LocalReplicationGroup group,
       InstantSource clock,
-      FailureListener onFailed) {
+      FailureListener failureListener) {
     super(disk);
     this.brokerId = brokerId;
     this.spec = spec;
     this.state = state;
-    this.led = led;
+    this.group = group;
     this.appendTimes = new AppendTimes(clock);
-    this.proof = new LeadershipConfirmation(spec.memberBrokerIds().size());
-    this.onFailed = onFailed;
+    this.leadershipConfirmation = new LeadershipConfirmation(spec.memberBrokerIds().size());
+    this.failureListener = failureListener;
   }
 
-  /** The state at one index, on its way into a checkpoint. */
-  public record Captured(TermIndex at, Capture capture) {}
+  /** State captured for a checkpoint, with the last entry that it includes. */
+  public record CapturedState(TermIndex termIndex, Capture capture) {}
 
   public int brokerId() {
     return brokerId;
@@ -128,22 +135,25 @@ public final class GroupReplica extends JournalledState {
     return state;
   }
 
-  /** Ratis' part of this replica. There is none before the replica is added to its server. */
+  /**
+   * Returns the Ratis division of this replica. Must not be called before the replica is added to a
+   * server.
+   */
   public RaftServer.Division division() {
     return Objects.requireNonNull(division, "not added to a server");
   }
 
   /**
-   * Restores the state from a checkpoint, or starts empty. Called before the replica is added to
-   * the server.
+   * Restores the state from a checkpoint, or initializes an empty state. Must be called before the
+   * replica is added to the server.
    */
   public void restore(Optional<Checkpoint> checkpoint) throws IOException {
     state.restore(checkpoint.map(Checkpoint::stateBytes));
     checkpoint.ifPresent(
-        found -> {
-          TermIndex at = TermIndex.valueOf(found.term(), found.index());
-          setLastAppliedTermIndex(at);
-          newest = new Checkpointed(at);
+        restored -> {
+          TermIndex termIndex = TermIndex.valueOf(restored.term(), restored.index());
+          setLastAppliedTermIndex(termIndex);
+          latestSnapshot = new CheckpointSnapshot(termIndex);
         });
   }
 
@@ -152,71 +162,75 @@ public final class GroupReplica extends JournalledState {
       throws IOException {
     super.initialize(server, groupId, storage);
     division = server.getDivision(groupId);
-    pulse.of(division);
-    led.joined(this);
+    progress.attach(division);
+    group.addReplica(this);
   }
 
-  public CompletableFuture<RoundOutcome> submit(long term, ByteBuffer payload) {
+  /**
+   * Proposes an entry through this replica, which must be the leader in {@code term} for the
+   * proposal to succeed.
+   */
+  public CompletableFuture<ProposalOutcome> submit(long term, ByteBuffer payload) {
     return submissions.submit(division(), term, payload);
   }
 
-  /** Takes entries or a heartbeat from a leader. Called by the transport. */
+  /** Handles entries or a heartbeat from a leader. Called by the transport. */
   public CompletableFuture<AppendEntriesReplyProto> append(AppendEntriesRequestProto request)
       throws IOException {
     if (request.getEntriesCount() > 0) {
-      led.activity().markActive();
+      group.idleTracker().markActive();
     }
-    // The division has the same method as the server, without a look-up.
+    // Call the division directly to skip the server's group lookup.
     return ((RaftServerAsynchronousProtocol) division()).appendEntriesAsync(request);
   }
 
   @Override
   public TransactionContext startTransaction(RaftClientRequest request) {
-    Proposal round = (Proposal) request.getMessage();
+    Proposal proposal = (Proposal) request.getMessage();
     long commitIndex = division().getRaftLog().getLastCommittedIndex();
     Envelope envelope =
         new Envelope(
-            round.term(),
+            proposal.term(),
             commitIndex,
             appendTimes.next(),
-            stamps.of(round.term()),
-            round.getContent());
+            stamps.forTerm(proposal.term()),
+            proposal.getContent());
     return TransactionContext.newBuilder()
         .setStateMachine(this)
         .setClientRequest(request)
         .setLogData(envelope.toBytes())
-        .setStateMachineContext(round)
+        .setStateMachineContext(proposal)
         .build();
   }
 
   /**
-   * Gives the round its place. Called under the journal's lock, directly before the entry gets its
-   * index.
+   * Records the proposal's index, or rejects a stale or cancelled proposal. Called under the
+   * journal lock, immediately before Ratis assigns that index to the entry.
    */
   @Override
   public TransactionContext preAppendTransaction(TransactionContext transaction)
       throws StateMachineException {
-    Proposal round = (Proposal) transaction.getStateMachineContext();
+    Proposal proposal = (Proposal) transaction.getStateMachineContext();
     long term = division().getInfo().getCurrentTerm();
-    if (round.term() != term) {
+    if (proposal.term() != term) {
       throw new StateMachineException(
-          "decided in term " + round.term() + ", now it is " + term, false);
+          "proposed in term " + proposal.term() + ", but the current term is " + term, false);
     }
     long index = division().getRaftLog().getNextIndex();
-    if (!round.place(index)) {
-      throw new StateMachineException("given up before it was appended", false);
+    if (!proposal.tryAssignIndex(index)) {
+      throw new StateMachineException("cancelled before it was appended", false);
     }
-    led.rounds().add(index, round);
+    group.pendingProposals().add(index, proposal);
     return transaction;
   }
 
   /**
-   * Applies an entry. Never throws, not even an {@link Error}. Otherwise, Ratis would close the
-   * replica itself, and its updater spins for ever when someone else closes it at the same time.
+   * Applies an entry. Never throws, not even an {@link Error}: Ratis would then close the replica,
+   * and its updater thread spins forever if another thread closes the replica concurrently.
    *
-   * <p>A state that failed in the middle of an entry is marked as broken before anybody else may
-   * look at it. From then on it is left alone: there is no checkpoint of half an entry, and nothing
-   * is applied twice.
+   * <p>If the state machine fails partway through an entry, the failure is recorded before the lock
+   * is released and the state machine is not used again. A partially applied entry is therefore
+   * never checkpointed, and no entry is applied twice.
    */
   @Override
   public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
@@ -224,63 +238,64 @@ public final class GroupReplica extends JournalledState {
     ByteString data = entry.getStateMachineLogEntry().getLogData();
     Object result;
     Throwable failure = null;
-    applyTurn.lock();
+    applyLock.lock();
     try {
-      if (broken != null) {
-        return CompletableFuture.failedFuture(broken);
+      if (stateFailure != null) {
+        return CompletableFuture.failedFuture(stateFailure);
       }
-      pulse.applies(entry.getIndex());
+      progress.onApplyStarted(entry.getIndex());
       result = state.apply(decode(entry, data));
       updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
     } catch (LostReplicaException e) {
-      broken = e;
-      lost = true;
+      stateFailure = e;
+      hasLostData = true;
       LOG.warn(
-          "replica has lost something: broker={} group={} index={} reason={}",
+          "replica has lost data: broker={} group={} index={} reason={}",
           brokerId,
           spec.number(),
           entry.getIndex(),
           e.getMessage());
       return CompletableFuture.failedFuture(e);
     } catch (Throwable e) {
-      broken = e;
+      stateFailure = e;
       failure = e;
       result = null;
     } finally {
-      pulse.hasApplied();
-      applyTurn.unlock();
+      progress.onApplyFinished();
+      applyLock.unlock();
     }
     if (failure != null) {
       fail("apply failed at index " + entry.getIndex(), failure);
       return CompletableFuture.failedFuture(failure);
     }
-    journalledBytes.addAndGet(data.size());
-    committed(entry.getTerm(), entry.getIndex(), result);
-    // Only the leader answers: the others' cache of replies need not hold results.
-    boolean answers = transaction.getStateMachineContext() instanceof Proposal;
+    bytesSinceCapture.addAndGet(data.size());
+    onCommitted(entry.getTerm(), entry.getIndex(), result);
+    // Only the leader responds, so the followers' retry caches need not hold results.
+    boolean isProposer = transaction.getStateMachineContext() instanceof Proposal;
     return CompletableFuture.completedFuture(
-        answers ? new Submissions.ResultMessage(Objects.requireNonNull(result)) : Message.EMPTY);
+        isProposer ? new Submissions.ResultMessage(Objects.requireNonNull(result)) : Message.EMPTY);
   }
 
-  /** Called when one of the engine's own entries was committed. */
+  /** Called when a Ratis-internal entry is committed. */
   @Override
   public void notifyTermIndexUpdated(long term, long index) {
     super.notifyTermIndexUpdated(term, index);
-    committed(term, index, null);
+    onCommitted(term, index, null);
   }
 
-  private void committed(long term, long index, @Nullable Object result) {
-    led.activity().markActive();
+  private void onCommitted(long term, long index, @Nullable Object result) {
+    group.idleTracker().markActive();
     if (!abandoned) {
-      led.rounds().committed(term, index, result);
+      group.pendingProposals().onCommitted(term, index, result);
     }
   }
 
   private Entry decode(LogEntryProto entry, ByteString data) throws IOException {
     Envelope envelope =
         Envelope.parse(data)
-            .orElseThrow(() -> new IOException("entry " + entry.getIndex() + " is no envelope"));
-    appendTimes.applied(envelope.appendTimeMs());
+            .orElseThrow(
+                () -> new IOException("entry " + entry.getIndex() + " has no valid envelope"));
+    appendTimes.onApplied(envelope.appendTimeMs());
     return new Entry(
         entry.getIndex(),
         entry.getTerm(),
@@ -289,251 +304,268 @@ public final class GroupReplica extends JournalledState {
   }
 
   /**
-   * Returns whether the state has reported, while it applied an entry, that this replica must be
-   * rebuilt.
+   * Returns whether the state machine detected data loss while applying an entry, so that the
+   * replica must be rebuilt.
    */
-  public boolean isLost() {
-    return lost;
+  public boolean hasLostData() {
+    return hasLostData;
   }
 
-  /** Copies what a checkpoint of the current state needs. */
-  public Captured capture() throws LostReplicaException {
-    applyTurn.lock();
+  /**
+   * Captures the current state for a checkpoint. Blocks while an entry is being applied.
+   *
+   * @throws LostReplicaException if the replica has lost data
+   * @throws IllegalStateException if the state machine has failed for another reason
+   */
+  public CapturedState capture() throws LostReplicaException {
+    applyLock.lock();
     try {
-      if (broken instanceof LostReplicaException loss) {
-        throw new LostReplicaException("no checkpoint of it: " + loss.getMessage());
+      if (stateFailure instanceof LostReplicaException loss) {
+        throw new LostReplicaException(
+            "cannot checkpoint a replica that has lost data: " + loss.getMessage());
       }
-      if (broken != null) {
-        throw new IllegalStateException("state is broken", broken);
+      if (stateFailure != null) {
+        throw new IllegalStateException("state machine has failed", stateFailure);
       }
-      Captured captured = new Captured(getLastAppliedTermIndex(), state.capture());
-      journalledBytes.set(0);
+      CapturedState captured = new CapturedState(getLastAppliedTermIndex(), state.capture());
+      bytesSinceCapture.set(0);
       return captured;
     } catch (RuntimeException | Error e) {
-      if (broken == null) {
-        broken = e;
+      if (stateFailure == null) {
+        stateFailure = e;
       }
       throw e;
     } finally {
-      applyTurn.unlock();
+      applyLock.unlock();
     }
   }
 
-  /** The number of journalled bytes that were applied since the last {@link #capture}. */
-  public long journalledBytes() {
-    return journalledBytes.get();
+  /** Returns the number of journal bytes applied since the last {@link #capture}. */
+  public long bytesSinceCapture() {
+    return bytesSinceCapture.get();
   }
 
-  /** Called when a checkpoint at this place is durable. */
-  public void checkpointed(TermIndex at) {
-    newest = new Checkpointed(at);
+  /** Records that a checkpoint at the given entry is durable. */
+  public void onCheckpointDurable(TermIndex termIndex) {
+    latestSnapshot = new CheckpointSnapshot(termIndex);
   }
 
-  /** The place of the newest durable checkpoint. */
-  public TermIndex newestCheckpoint() {
-    return newest.at();
+  /**
+   * Returns the last entry covered by the latest durable checkpoint, or {@link
+   * TermIndex#INITIAL_VALUE} if there is none.
+   */
+  public TermIndex latestCheckpoint() {
+    return latestSnapshot.termIndex();
   }
 
   @Override
   public @Nullable SnapshotInfo getLatestSnapshot() {
-    Checkpointed now = newest;
-    return now.at().equals(TermIndex.INITIAL_VALUE) ? null : now;
+    CheckpointSnapshot current = latestSnapshot;
+    return current.termIndex().equals(TermIndex.INITIAL_VALUE) ? null : current;
   }
 
   /**
-   * Called when a leader, perhaps this replica itself, was heard. A leader has every entry that was
-   * committed before, but at first it does not know which entries those are. So its last entry
-   * counts. The lowest call wins, because a later leader may have cut off entries.
+   * Records contact with a leader, which may be this replica. A new leader has all committed
+   * entries, but its commit index may lag, so its last index is used as the catch-up target. The
+   * lowest reported index is retained, because a later leader may have truncated entries.
    *
-   * @param leaderEnd the index of the leader's last entry; -1 if it has none
+   * @param leaderLastIndex the index of the leader's last entry, or -1 if it has none
    */
-  public void onLeaderContact(long leaderEnd) {
-    leaderEndAtContact = Math.min(leaderEndAtContact, leaderEnd);
+  public void onLeaderContact(long leaderLastIndex) {
+    catchUpIndex = Math.min(catchUpIndex, leaderLastIndex);
   }
 
   /**
-   * Returns the last index that this leader has counted, or can still count, with another member's
-   * acks. This covers the commit index and the entries that the leader knows to match. Returns
-   * {@link Long#MAX_VALUE} if the replica does not lead. Must be called after that member was
-   * closed.
+   * Returns the highest index that this leader has committed, or could still commit, using another
+   * member's acks: the maximum of the commit index and the followers' match indexes. Must be called
+   * after that member has been closed.
+   *
+   * @return the index, or {@link Long#MAX_VALUE} if this replica is not the leader
    */
-  public long countedUpTo() {
-    RaftServer.Division now = division;
-    if (now == null) {
+  public long maxCommittableIndex() {
+    RaftServer.Division current = division;
+    if (current == null) {
       return Long.MAX_VALUE;
     }
-    long[] matching = now.getInfo().getFollowerMatchIndices();
-    return matching == null
+    long[] matchIndexes = current.getInfo().getFollowerMatchIndices();
+    return matchIndexes == null
         ? Long.MAX_VALUE
-        : LongStream.of(matching).reduce(now.getRaftLog().getLastCommittedIndex(), Math::max);
-  }
-
-  /** The last entry of the journal; the newest checkpoint's place while the journal is empty. */
-  public TermIndex journalEnd() {
-    TermIndex last = division().getRaftLog().getLastEntryTermIndex();
-    return last == null ? newest.at() : last;
+        : LongStream.of(matchIndexes)
+            .reduce(current.getRaftLog().getLastCommittedIndex(), Math::max);
   }
 
   /**
-   * The last entry that is certainly forced here, in the journal or in the newest checkpoint. Empty
-   * when the replica takes no part. Never waits for the disk.
+   * Returns the last journal entry, or the position of the latest checkpoint if the journal is
+   * empty.
    */
-  public Optional<TermIndex> forcedEnd() {
-    return placeOf(this::forced);
+  public TermIndex journalEnd() {
+    TermIndex last = division().getRaftLog().getLastEntryTermIndex();
+    return last == null ? latestSnapshot.termIndex() : last;
   }
 
-  /** The last entry that is known here to be committed; empty when that cannot be told now. */
-  public Optional<TermIndex> committed() {
-    return placeOf(journal -> journal.getTermIndex(journal.getLastCommittedIndex()));
+  /**
+   * Returns the last entry known to be durable in the journal or the latest checkpoint, or empty if
+   * the replica is not running. Never blocks on disk I/O.
+   */
+  public Optional<TermIndex> lastDurableEntry() {
+    return lookUpEntry(this::findLastDurable);
   }
 
-  private Optional<TermIndex> placeOf(Function<RaftLog, @Nullable TermIndex> placeIn) {
-    RaftServer.Division now = division;
-    if (now == null || !now.getInfo().isAlive()) {
+  /** Returns the last entry known to be committed, or empty if the replica is not running. */
+  public Optional<TermIndex> lastCommittedEntry() {
+    return lookUpEntry(journal -> journal.getTermIndex(journal.getLastCommittedIndex()));
+  }
+
+  private Optional<TermIndex> lookUpEntry(Function<RaftLog, @Nullable TermIndex> lookup) {
+    RaftServer.Division current = division;
+    if (current == null || !current.getInfo().isAlive()) {
       return Optional.empty();
     }
     try {
-      TermIndex found = placeIn.apply(now.getRaftLog());
-      TermIndex checkpoint = newest.at();
-      return Optional.of(found == null ? checkpoint : AckWatermark.later(found, checkpoint));
+      TermIndex entry = lookup.apply(current.getRaftLog());
+      TermIndex checkpoint = latestSnapshot.termIndex();
+      return Optional.of(entry == null ? checkpoint : AckWatermark.max(entry, checkpoint));
     } catch (IllegalStateException e) {
-      return Optional.empty(); // Ratis has closed its journal meanwhile
+      return Optional.empty(); // Ratis closed the journal concurrently.
     }
   }
 
   public ReplicaStatus status() {
-    RaftServer.Division now = division;
-    if (now == null || lost || !now.getInfo().isAlive()) {
+    RaftServer.Division current = division;
+    if (current == null || hasLostData || !current.getInfo().isAlive()) {
       return ReplicaStatus.ABSENT;
     }
-    long applied = getLastAppliedTermIndex().getIndex();
-    boolean leads = now.getInfo().isLeader() && now.getInfo().isLeaderReady();
+    long appliedIndex = getLastAppliedTermIndex().getIndex();
+    boolean isLeader = current.getInfo().isLeader() && current.getInfo().isLeaderReady();
     return new ReplicaStatus(
         true,
-        applied,
-        now.getRaftLog().getLastCommittedIndex(),
-        now.getInfo().getCurrentTerm(),
-        leads,
-        leads || applied >= leaderEndAtContact,
-        pulse.stalled());
+        appliedIndex,
+        current.getRaftLog().getLastCommittedIndex(),
+        current.getInfo().getCurrentTerm(),
+        isLeader,
+        isLeader || appliedIndex >= catchUpIndex,
+        progress.stalledOperations());
   }
 
   @Override
   public void notifyConfigurationChanged(
       long term, long index, RaftConfigurationProto configuration) {
-    configuredTerm = term;
+    configurationTerm = term;
   }
 
-  /** Called directly after the configuration entry with which every leader begins its term. */
+  /** Called immediately after the configuration entry that starts every leader's term. */
   @Override
   public void notifyLeaderReady() {
     onLeaderContact(getLastAppliedTermIndex().getIndex());
-    if (!lost) {
-      led.leads(this, configuredTerm);
+    if (!hasLostData) {
+      group.onLeaderReady(this, configurationTerm);
     }
-    RaftServer.Division now = division;
-    boolean leads = now == null || now.getInfo().isLeader(); // false before notifyNotLeader
-    if (abandoned || !leads) {
-      led.stoppedLeading(this); // its broker or its term ended while it was elected
+    RaftServer.Division current = division;
+    // Becomes false before notifyNotLeader().
+    boolean isLeader = current == null || current.getInfo().isLeader();
+    if (abandoned || !isLeader) {
+      group.onLeadershipLost(this); // The broker stopped or the term ended during the election.
     }
   }
 
   @Override
   public void notifyNotLeader(Collection<TransactionContext> pending) {
-    led.stoppedLeading(this);
+    group.onLeadershipLost(this);
   }
 
   /**
-   * Makes the group ignore this replica, whatever its server still says. Rounds get no more answers
-   * from it, however long its disk hangs. The other replicas report the outcomes of the rounds.
+   * Detaches this replica from its group, regardless of the state of its Ratis server. Pending
+   * proposals stop waiting for it, even if its disk is hung, and get their outcomes from the other
+   * replicas.
    */
   public void abandon() {
-    abandoned = true; // a replica that is elected after this sees it
-    led.stoppedLeading(this);
-    submissions.end(ABANDONED);
-    led.left(this, ABANDONED);
+    abandoned = true; // Set first, so that a concurrent notifyLeaderReady() sees it.
+    group.onLeadershipLost(this);
+    submissions.close(BROKER_STOPPED_REASON);
+    group.removeReplica(this, BROKER_STOPPED_REASON);
   }
 
-  /** The proofs that this replica still leads, while it does. */
-  public LeadershipConfirmation proof() {
-    return proof;
+  /** Returns the tracker used to confirm that this replica is still the leader. */
+  public LeadershipConfirmation leadershipConfirmation() {
+    return leadershipConfirmation;
   }
 
-  /** Returns the name of the group's leader, if the replica knows it. Never blocks. */
-  public Optional<RaftPeerId> leader() {
-    RaftServer.Division now = division;
-    return now == null || !now.getInfo().isAlive()
+  /** Returns the peer id of the group's leader, or empty if it is unknown. Never blocks. */
+  public Optional<RaftPeerId> leaderId() {
+    RaftServer.Division current = division;
+    return current == null || !current.getInfo().isAlive()
         ? Optional.empty()
-        : Optional.ofNullable(now.getInfo().getLeaderId());
+        : Optional.ofNullable(current.getInfo().getLeaderId());
   }
 
-  /** The replica's pulse, which shows whether its work advances. */
-  public ReplicaProgress pulse() {
-    return pulse;
+  /** Returns the progress counters used for stall detection. */
+  public ReplicaProgress progress() {
+    return progress;
   }
 
-  /** Returns whether the replica leads, as far as its server knows. Never blocks. */
-  public boolean isLeading() {
-    RaftServer.Division now = division;
-    return now != null && now.getInfo().isLeader();
+  /** Returns whether the replica has the leader role in Ratis, which may be stale. Never blocks. */
+  public boolean isLeader() {
+    RaftServer.Division current = division;
+    return current != null && current.getInfo().isLeader();
   }
 
   @Override
   public void notifyLogFailed(Throwable cause, LogEntryProto failedEntry) {
-    if (!isWoken()) {
+    if (!wasWriterInterrupted()) {
       fail("journal of group " + spec.number() + " failed", cause);
     }
   }
 
-  /** Fails the broker, because some work may be half done here. */
+  /** Fails the broker after an error that may have left this replica in an inconsistent state. */
   public void fail(String reason, @Nullable Throwable cause) {
-    onFailed.failed(brokerId, reason, cause);
+    failureListener.onFailure(brokerId, reason, cause);
   }
 
-  /** Announces that the next {@link #close} is intended. */
+  /** Marks the next {@link #close} as intentional, so that it does not fail the broker. */
   public void expectClose() {
     closeExpected = true;
   }
 
-  /** Closes the state. Fails the broker if Ratis closed the replica by itself, after an error. */
+  /** Closes the state machine. Fails the broker if Ratis initiated the close after an error. */
   @Override
   public void close() throws IOException {
     if (!closeExpected) {
-      fail("replica of group " + spec.number() + " closed itself", null);
+      fail("replica of group " + spec.number() + " was closed unexpectedly", null);
     }
     state.close();
   }
 
   /**
-   * The stamps that tell a leader's entries from bytes that a client made up. A stamp is a random
-   * number, the same for all entries of a term. Nobody outside gets to know it. Thread-safe.
+   * Generates the stamps that distinguish real journal entries from crafted client payloads. A
+   * stamp is a random number shared by all entries of a term and never exposed to clients.
+   * Thread-safe.
    */
   private static final class EntryStamps {
     private static final SecureRandom RANDOM = new SecureRandom();
 
-    private final AtomicReference<TermStamp> newest = new AtomicReference<>(new TermStamp(-1, 0));
+    private final AtomicReference<TermStamp> latest = new AtomicReference<>(new TermStamp(-1, 0));
 
     private record TermStamp(long term, long value) {}
 
     /**
-     * Returns the stamp of a term, or of a newer term if there is one. A round of an older term
-     * gets no index, so its stamp does not matter.
+     * Returns the stamp of the given term, or of a newer term if there is one. A proposal from an
+     * older term is never appended, so its stamp is irrelevant.
      */
-    long of(long term) {
-      TermStamp now = newest.get();
-      if (now.term() < term) {
+    long forTerm(long term) {
+      TermStamp current = latest.get();
+      if (current.term() < term) {
         TermStamp fresh = new TermStamp(term, RANDOM.nextLong());
-        now = newest.updateAndGet(old -> old.term() >= term ? old : fresh);
+        current = latest.updateAndGet(old -> old.term() >= term ? old : fresh);
       }
-      return now.value();
+      return current.value();
     }
   }
 
-  /** A checkpoint in the form of Ratis' snapshots. Ratis never asks for its files. */
-  private record Checkpointed(TermIndex at) implements SnapshotInfo {
+  /** Presents a checkpoint to Ratis as a snapshot. Ratis never reads its files. */
+  private record CheckpointSnapshot(TermIndex termIndex) implements SnapshotInfo {
     @Override
     public TermIndex getTermIndex() {
-      return at;
+      return termIndex;
     }
 
     @Override
@@ -543,13 +575,13 @@ public final class GroupReplica extends JournalledState {
   }
 
   /**
-   * The append times that a replica gives to entries while it leads. Each is the clock's time, but
-   * not before the time of an applied entry. An applied time that is far ahead was given under a
-   * wrong clock, and is ignored. Otherwise, all new entries would get that time until the clock
-   * reaches it. Thread-safe.
+   * Assigns append timestamps on the leader. A timestamp is the current time, but no earlier than
+   * that of any applied entry. An applied timestamp far in the future is attributed to a faulty
+   * clock and ignored; otherwise all new entries would carry it until the clock caught up.
+   * Thread-safe.
    */
   static final class AppendTimes {
-    private static final long FAR_MS = 5 * 60 * 1000;
+    private static final long MAX_CLOCK_SKEW_MS = 5 * 60 * 1000;
 
     private final InstantSource clock;
     private final AtomicLong appliedMs = new AtomicLong(Long.MIN_VALUE);
@@ -558,19 +590,22 @@ public final class GroupReplica extends JournalledState {
       this.clock = clock;
     }
 
-    /** Called when an entry with this append time is applied. */
-    void applied(long appendTimeMs) {
-      appliedMs.accumulateAndGet(appendTimeMs, AppendTimes::later);
+    /** Records the timestamp of an applied entry. */
+    void onApplied(long appendTimeMs) {
+      appliedMs.accumulateAndGet(appendTimeMs, AppendTimes::monotonicTime);
     }
 
-    /** Returns the append time for a new entry. */
+    /** Returns the timestamp for a new entry, in epoch milliseconds. */
     long next() {
-      return later(appliedMs.get(), clock.millis());
+      return monotonicTime(appliedMs.get(), clock.millis());
     }
 
-    /** Returns {@code now}, or {@code before} if that is a little later. */
-    private static long later(long before, long now) {
-      return before > now && before - FAR_MS <= now ? before : now;
+    /**
+     * Returns the later of the two times, ignoring {@code previousMs} if it is more than {@link
+     * #MAX_CLOCK_SKEW_MS} ahead.
+     */
+    private static long monotonicTime(long previousMs, long timeMs) {
+      return previousMs > timeMs && previousMs - MAX_CLOCK_SKEW_MS <= timeMs ? previousMs : timeMs;
     }
   }
 }

@@ -8,143 +8,155 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Proves that a leader still led at some moment. A leader that was cut off goes on for a second or
- * two without knowing that another one was elected. Thread-safe; the monitor guards all fields but
- * {@code askers}, and is never held across a call.
+ * Confirms that a replica was still the leader at a given time, like the heartbeat exchange for
+ * read-only requests in section 8 of the Raft paper. This is needed because a partitioned leader
+ * keeps its role for a second or two after another leader has been elected.
  *
- * <p>The proof: a majority, the leader included, has answered requests of this term that were sent
- * after the moment. Whoever answered had voted in no later term until then. Each majority that
- * elects a leader has one of them as a voter. So at the moment, there was no later leader. Only
- * this machine's monotonic clock is used.
+ * <p>Leadership is confirmed once a majority, including the leader, has responded to requests of
+ * this term that were sent after that time. None of those members had voted in a later term when it
+ * responded, and every election needs the vote of at least one of them, so no newer leader existed
+ * at that time. Only the local monotonic clock is used.
+ *
+ * <p>Thread-safe. The monitor guards all fields except {@code heartbeatTriggers} and is never held
+ * while calling out.
  */
 public final class LeadershipConfirmation {
-  /** A connection may have been lost with the request that was to prove it. */
-  private static final long ASK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  /** Interval between repeated heartbeats, since one may be lost with its connection. */
+  private static final long RETRY_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** The number of the group's members. */
-  private final int members;
+  /** The number of group members, including the leader. */
+  private final int memberCount;
 
-  /** Make the leader's appenders send a request now, unless one is on its way. */
-  private final List<Runnable> askers = new CopyOnWriteArrayList<>();
+  /** One callback per appender, which makes it send a request as soon as none is in flight. */
+  private final List<Runnable> heartbeatTriggers = new CopyOnWriteArrayList<>();
 
-  /** When the newest request was sent that each follower has answered, by follower. */
-  private final Map<Object, Long> answered = new HashMap<>();
+  /** For each follower, the send time of the latest request to which it responded. */
+  private final Map<Object, Long> lastAckedSendNanos = new HashMap<>();
 
   private long term = -1;
-  private int waiting;
+  private int waiterCount;
 
-  /**
-   * @param members the number of the group's members, the leader included
-   */
-  LeadershipConfirmation(int members) {
-    this.members = members;
+  LeadershipConfirmation(int memberCount) {
+    this.memberCount = memberCount;
   }
 
-  /** Adds what makes an appender send a request at once. */
-  public void add(Runnable asker) {
-    askers.add(asker);
+  /** Registers a callback that makes an appender send a heartbeat immediately. */
+  public void addHeartbeatTrigger(Runnable trigger) {
+    heartbeatTriggers.add(trigger);
   }
 
-  public void remove(Runnable asker) {
-    askers.remove(asker);
+  public void removeHeartbeatTrigger(Runnable trigger) {
+    heartbeatTriggers.remove(trigger);
   }
 
   /**
-   * Called when a follower has accepted the sender of a request as its leader.
+   * Records a response in which a follower accepted this replica as its leader.
    *
-   * @param ofTerm the term in which the request was sent
-   * @param sentNanos a time before it was sent, by {@link System#nanoTime}
+   * @param leaderTerm the term in which the request was sent
+   * @param sentNanos a {@link System#nanoTime} reading taken before the request was sent
    */
-  public synchronized void answered(Object follower, long ofTerm, long sentNanos) {
-    if (ofTerm > term) {
-      term = ofTerm;
-      answered.clear();
+  public synchronized void recordResponse(Object follower, long leaderTerm, long sentNanos) {
+    if (leaderTerm > term) {
+      term = leaderTerm;
+      lastAckedSendNanos.clear();
     }
-    if (ofTerm == term) {
-      answered.merge(follower, sentNanos, (one, other) -> one - other > 0 ? one : other);
-      if (waiting > 0) {
+    if (leaderTerm == term) {
+      lastAckedSendNanos.merge(follower, sentNanos, (a, b) -> a - b > 0 ? a : b);
+      if (waiterCount > 0) {
         notifyAll();
       }
     }
   }
 
   /**
-   * Waits until it is proven that the leader of this term led at the time of this call.
+   * Blocks until leadership in the given term is confirmed as of the time of this call.
    *
-   * @return false if that could not be proven in time
+   * @return false on timeout
    */
-  boolean await(long ofTerm, Duration longest) throws InterruptedException {
-    return await(ofTerm, members / 2, longest);
+  boolean await(long leaderTerm, Duration timeout) throws InterruptedException {
+    return await(leaderTerm, memberCount / 2, timeout);
   }
 
   /**
-   * Waits for the same proof while another member is lost. The lost one cannot answer, and may have
-   * voted for a later leader. So each majority with it must include one of those that answer.
+   * Blocks until leadership is confirmed without one member, which has lost data. That member
+   * cannot respond and may have voted for a newer leader, so every majority that includes it must
+   * also include a member that responded.
    *
-   * @return false if that could not be proven in time
+   * @return false on timeout
    */
-  public boolean awaitWithoutLost(long ofTerm, Duration longest) throws InterruptedException {
-    return await(ofTerm, (members - 1) / 2, longest);
+  public boolean awaitExcludingLostMember(long leaderTerm, Duration timeout)
+      throws InterruptedException {
+    return await(leaderTerm, (memberCount - 1) / 2, timeout);
   }
 
   /**
-   * Returns whether it is proven that the leader of this term led at that time or later. If not,
-   * the followers are asked. Never waits.
+   * Returns whether leadership in the given term is confirmed as of {@code sinceNanos} or later. If
+   * it is not, triggers heartbeats to the followers. Never blocks.
    */
-  boolean hasOrAsks(long ofTerm, long sinceNanos) {
-    boolean isProven;
+  boolean checkOrRequest(long leaderTerm, long sinceNanos) {
+    boolean isConfirmed;
     synchronized (this) {
-      isProven = members == 1 || isProven(ofTerm, members / 2, sinceNanos);
+      isConfirmed = memberCount == 1 || isConfirmed(leaderTerm, memberCount / 2, sinceNanos);
     }
-    if (!isProven) {
-      askers.forEach(Runnable::run);
+    if (!isConfirmed) {
+      heartbeatTriggers.forEach(Runnable::run);
     }
-    return isProven;
+    return isConfirmed;
   }
 
-  /** Waits for the answers to {@link #hasOrAsks}, until it is time to ask again. */
-  void awaitAnswers(long ofTerm, long sinceNanos) throws InterruptedException {
-    var _ = awaitOnce(ofTerm, members / 2, sinceNanos, ASK_AGAIN_NANOS);
+  /**
+   * Waits up to one retry interval for responses to the heartbeats triggered by {@link
+   * #checkOrRequest}.
+   */
+  void awaitResponses(long leaderTerm, long sinceNanos) throws InterruptedException {
+    var _ = awaitOnce(leaderTerm, memberCount / 2, sinceNanos, RETRY_INTERVAL_NANOS);
   }
 
-  private boolean await(long ofTerm, int needed, Duration longest) throws InterruptedException {
-    if (needed == 0) {
+  private boolean await(long leaderTerm, int requiredFollowers, Duration timeout)
+      throws InterruptedException {
+    if (requiredFollowers == 0) {
       return true;
     }
-    long calledNanos = System.nanoTime();
-    long leftNanos = longest.toNanos();
-    boolean proven = false;
-    while (!proven && leftNanos > 0) {
-      askers.forEach(Runnable::run);
-      proven = awaitOnce(ofTerm, needed, calledNanos, Math.min(leftNanos, ASK_AGAIN_NANOS));
-      leftNanos = longest.toNanos() - (System.nanoTime() - calledNanos);
+    long startNanos = System.nanoTime();
+    long remainingNanos = timeout.toNanos();
+    boolean confirmed = false;
+    while (!confirmed && remainingNanos > 0) {
+      heartbeatTriggers.forEach(Runnable::run);
+      confirmed =
+          awaitOnce(
+              leaderTerm,
+              requiredFollowers,
+              startNanos,
+              Math.min(remainingNanos, RETRY_INTERVAL_NANOS));
+      remainingNanos = timeout.toNanos() - (System.nanoTime() - startNanos);
     }
-    return proven;
+    return confirmed;
   }
 
-  private synchronized boolean awaitOnce(long ofTerm, int needed, long sinceNanos, long mostNanos)
+  private synchronized boolean awaitOnce(
+      long leaderTerm, int requiredFollowers, long sinceNanos, long timeoutNanos)
       throws InterruptedException {
     long startNanos = System.nanoTime();
-    waiting++;
+    waiterCount++;
     try {
-      long leftNanos = mostNanos;
-      while (!isProven(ofTerm, needed, sinceNanos) && leftNanos > 0) {
-        TimeUnit.NANOSECONDS.timedWait(this, leftNanos);
-        leftNanos = mostNanos - (System.nanoTime() - startNanos);
+      long remainingNanos = timeoutNanos;
+      while (!isConfirmed(leaderTerm, requiredFollowers, sinceNanos) && remainingNanos > 0) {
+        TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
+        remainingNanos = timeoutNanos - (System.nanoTime() - startNanos);
       }
-      return isProven(ofTerm, needed, sinceNanos);
+      return isConfirmed(leaderTerm, requiredFollowers, sinceNanos);
     } finally {
-      waiting--;
+      waiterCount--;
     }
   }
 
-  private boolean isProven(long ofTerm, int needed, long sinceNanos) {
+  private boolean isConfirmed(long leaderTerm, int requiredFollowers, long sinceNanos) {
     int count = 0;
-    for (long sentNanos : answered.values()) {
+    for (long sentNanos : lastAckedSendNanos.values()) {
       if (sentNanos - sinceNanos >= 0) {
         count++;
       }
     }
-    return term == ofTerm && count >= needed;
+    return term == leaderTerm && count >= requiredFollowers;
   }
 }

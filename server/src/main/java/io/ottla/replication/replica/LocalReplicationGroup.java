@@ -2,7 +2,7 @@ package io.ottla.replication.replica;
 
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.replication.api.ReplicationGroup;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,23 +20,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A group, as seen from all brokers of this process. It remembers the replica that leads, and the
- * rounds that wait for an outcome from any replica. Thread-safe.
+ * The view of a group shared by all brokers in this process. Tracks the local leader and the
+ * pending proposals, whose outcome any local replica can report. Thread-safe.
  */
 public final class LocalReplicationGroup implements ReplicationGroup {
   private static final Logger LOG = LoggerFactory.getLogger(LocalReplicationGroup.class);
 
   private final int number;
-  private final IdleTracker activity;
+  private final IdleTracker idleTracker;
   private final AtomicReference<@Nullable Leader> leader = new AtomicReference<>();
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
-  private final PendingProposals rounds = new PendingProposals();
+  private final PendingProposals pendingProposals = new PendingProposals();
   private final Set<GroupReplica> replicas = ConcurrentHashMap.newKeySet();
 
   private record Leader(GroupReplica replica, Leadership leadership) {}
 
-  public LocalReplicationGroup(int number, IdleTracker activity) {
-    this.activity = activity;
+  public LocalReplicationGroup(int number, IdleTracker idleTracker) {
+    this.idleTracker = idleTracker;
     this.number = number;
   }
 
@@ -47,72 +47,80 @@ public final class LocalReplicationGroup implements ReplicationGroup {
 
   @Override
   public Optional<Leadership> leadership() {
-    Leader now = leader.get();
-    return now == null ? Optional.empty() : Optional.of(now.leadership());
+    Leader current = leader.get();
+    return current == null ? Optional.empty() : Optional.of(current.leadership());
   }
 
   @Override
-  public CompletableFuture<RoundOutcome> submit(long term, ByteBuffer payload) {
-    Leader now = leader.get();
-    if (now == null || now.leadership().term() != term) {
+  public CompletableFuture<ProposalOutcome> submit(long term, ByteBuffer payload) {
+    Leader current = leader.get();
+    if (current == null || current.leadership().term() != term) {
       return CompletableFuture.completedFuture(
-          new RoundOutcome.NotAppended("term " + term + " has no leader here"));
+          new ProposalOutcome.NotAppended("this node is not the leader in term " + term));
     }
     if (payload.remaining() > MAX_PAYLOAD_BYTES) {
       return CompletableFuture.completedFuture(
-          new RoundOutcome.NotAppended(
+          new ProposalOutcome.NotAppended(
               "payload of " + payload.remaining() + " bytes is too large"));
     }
-    activity.markActive();
-    return now.replica().submit(term, payload);
+    idleTracker.markActive();
+    return current.replica().submit(term, payload);
   }
 
   /**
-   * Waits until it is proven that the replica here led at the time of this call. Everything that
-   * was acked before was then applied here.
+   * Blocks until a local replica is confirmed to have been the leader at the time of this call. On
+   * success, every previously acked entry has been applied locally.
    *
-   * @return false if no replica here leads, or if that could not be proven in time
+   * @return false if there is no local leader or the confirmation timed out
    */
-  public boolean stillLeads(Duration longest) throws InterruptedException {
-    Leader now = leader.get();
-    return now != null && now.replica().proof().await(now.leadership().term(), longest);
+  public boolean confirmLeadership(Duration timeout) throws InterruptedException {
+    Leader current = leader.get();
+    return current != null
+        && current.replica().leadershipConfirmation().await(current.leadership().term(), timeout);
   }
 
   /**
-   * Waits until each group that is led here is proven to have been so at that time or later. A
-   * leader that was deposed learns this from the answers, and needs no proof any more. All groups
-   * ask at once.
+   * Blocks until the local leader of each group is confirmed as of {@code sinceNanos} or later. A
+   * deposed leader steps down when it receives the responses and then needs no confirmation. All
+   * groups are checked in parallel.
    *
-   * @param sinceNanos by {@link System#nanoTime}
-   * @return false if some leader was neither proven nor deposed in time
+   * @param sinceNanos a time on the {@link System#nanoTime} scale
+   * @return false if a leader was neither confirmed nor deposed within the timeout
    */
-  public static boolean proveLeaders(
-      Collection<LocalReplicationGroup> groups, long sinceNanos, Duration longest)
+  public static boolean confirmLeaders(
+      Collection<LocalReplicationGroup> groups, long sinceNanos, Duration timeout)
       throws InterruptedException {
     long startNanos = System.nanoTime();
     while (true) {
-      List<Leader> unproven = new ArrayList<>();
+      List<Leader> unconfirmed = new ArrayList<>();
       for (LocalReplicationGroup group : groups) {
-        Leader now = group.leader.get();
-        if (now != null && !now.replica().proof().hasOrAsks(now.leadership().term(), sinceNanos)) {
-          unproven.add(now);
+        Leader current = group.leader.get();
+        if (current != null
+            && !current
+                .replica()
+                .leadershipConfirmation()
+                .checkOrRequest(current.leadership().term(), sinceNanos)) {
+          unconfirmed.add(current);
         }
       }
-      if (unproven.isEmpty() || System.nanoTime() - startNanos > longest.toNanos()) {
-        return unproven.isEmpty();
+      if (unconfirmed.isEmpty() || System.nanoTime() - startNanos > timeout.toNanos()) {
+        return unconfirmed.isEmpty();
       }
-      for (Leader each : unproven) {
-        each.replica().proof().awaitAnswers(each.leadership().term(), sinceNanos);
+      for (Leader pending : unconfirmed) {
+        pending
+            .replica()
+            .leadershipConfirmation()
+            .awaitResponses(pending.leadership().term(), sinceNanos);
       }
     }
   }
 
   /**
-   * Returns the name of the leader that the replicas here know, wherever it is. Empty while they
-   * know none. Never blocks.
+   * Returns the peer id of the local or remote leader according to the local replicas, or empty if
+   * it is unknown. Never blocks.
    */
   public Optional<RaftPeerId> knownLeader() {
-    return replicas.stream().flatMap(replica -> replica.leader().stream()).findAny();
+    return replicas.stream().flatMap(replica -> replica.leaderId().stream()).findAny();
   }
 
   @Override
@@ -120,62 +128,64 @@ public final class LocalReplicationGroup implements ReplicationGroup {
     listeners.add(listener);
   }
 
-  IdleTracker activity() {
-    return activity;
+  IdleTracker idleTracker() {
+    return idleTracker;
   }
 
-  /** The rounds that are in a journal and have no outcome yet. */
-  PendingProposals rounds() {
-    return rounds;
+  /** Returns the proposals that have been appended to a journal but have no outcome yet. */
+  PendingProposals pendingProposals() {
+    return pendingProposals;
   }
 
-  /** Adds a replica of this process, which can report what is committed. */
-  void joined(GroupReplica replica) {
+  /** Registers a local replica, which can then report committed entries. */
+  void addReplica(GroupReplica replica) {
     replicas.add(replica);
-    activity.markActive();
+    idleTracker.markActive();
   }
 
   /**
-   * Removes a replica, which reports nothing more. Without any replica, nobody can report the
-   * outcomes of the open rounds, so they are abandoned.
+   * Unregisters a replica. If it was the last one, the pending proposals are abandoned, because
+   * their outcomes can no longer be determined.
    */
-  void left(GroupReplica replica, String reason) {
-    activity.markActive();
+  void removeReplica(GroupReplica replica, String reason) {
+    idleTracker.markActive();
     if (replicas.remove(replica) && replicas.isEmpty()) {
-      rounds.abandon(reason);
+      pendingProposals.abandon(reason);
     }
   }
 
   /**
-   * Called when the replica accepts entries in this term. Calls for an older term than the known
-   * leader's are ignored.
+   * Records that the replica accepts proposals in the given term. Ignored if the current leader has
+   * a higher term.
    */
-  void leads(GroupReplica replica, long term) {
+  void onLeaderReady(GroupReplica replica, long term) {
     Leader next = new Leader(replica, new Leadership(replica.brokerId(), term));
-    Leader before =
-        leader.getAndUpdate(now -> now != null && now.leadership().term() > term ? now : next);
-    if (before == null || before.leadership().term() <= term) {
-      LOG.debug("leader: group={} broker={} term={}", number, replica.brokerId(), term);
-      tellListeners();
+    Leader previous =
+        leader.getAndUpdate(
+            current -> current != null && current.leadership().term() > term ? current : next);
+    if (previous == null || previous.leadership().term() <= term) {
+      LOG.debug("became leader: group={} broker={} term={}", number, replica.brokerId(), term);
+      notifyListenersAsync();
     }
   }
 
-  /** Called when the replica no longer leads, or is gone. */
-  void stoppedLeading(GroupReplica replica) {
-    Leader before =
-        leader.getAndUpdate(now -> now != null && now.replica() == replica ? null : now);
-    if (before != null && before.replica() == replica) {
-      LOG.debug("no leader: group={} broker={}", number, replica.brokerId());
-      tellListeners();
+  /** Records that the replica has stepped down or stopped. */
+  void onLeadershipLost(GroupReplica replica) {
+    Leader previous =
+        leader.getAndUpdate(
+            current -> current != null && current.replica() == replica ? null : current);
+    if (previous != null && previous.replica() == replica) {
+      LOG.debug("lost leadership: group={} broker={}", number, replica.brokerId());
+      notifyListenersAsync();
     }
   }
 
   /**
-   * Calls the listeners on a thread of its own, because Ratis reports leaders while it holds its
-   * locks.
+   * Calls the listeners on a separate thread, because Ratis holds locks while it reports leadership
+   * changes.
    */
-  private void tellListeners() {
-    activity.markActive();
+  private void notifyListenersAsync() {
+    idleTracker.markActive();
     Thread.startVirtualThread(this::callListeners);
   }
 
@@ -183,7 +193,7 @@ public final class LocalReplicationGroup implements ReplicationGroup {
     for (Runnable listener : listeners) {
       try {
         listener.run();
-      } catch (Throwable e) { // one listener must not keep the others from being called
+      } catch (Throwable e) { // A failing listener must not affect the others.
         LOG.error("leadership listener failed: group={}", number, e);
       }
     }

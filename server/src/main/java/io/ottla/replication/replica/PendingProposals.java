@@ -1,70 +1,70 @@
 package io.ottla.replication.replica;
 
 import io.ottla.replication.api.Proposal;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rounds of a group that are in a journal and have no outcome yet, by their place there. All
- * replicas of this process report here what they find committed. So a round that has lost its
- * leader still gets its outcome. Thread-safe.
+ * A group's proposals that have been appended to a journal but have no outcome yet, keyed by term
+ * and index. All local replicas report their committed entries to this class, so a proposal gets
+ * its outcome even if its leader fails. Thread-safe.
  */
 public final class PendingProposals {
-  private final ConcurrentNavigableMap<JournalPlace, Proposal> rounds =
-      new ConcurrentSkipListMap<>();
+  private final ConcurrentNavigableMap<EntryId, Proposal> proposals = new ConcurrentSkipListMap<>();
 
-  /** The place of an entry. No two entries have both the same term and the same index. */
-  private record JournalPlace(long term, long index) implements Comparable<JournalPlace> {
+  /** The term and index that uniquely identify an entry. */
+  private record EntryId(long term, long index) implements Comparable<EntryId> {
     @Override
-    public int compareTo(JournalPlace other) {
+    public int compareTo(EntryId other) {
       int byTerm = Long.compare(term, other.term);
       return byTerm != 0 ? byTerm : Long.compare(index, other.index);
     }
   }
 
-  /** Remembers a round until it has an outcome. Called under the journal's lock. */
-  void add(long index, Proposal round) {
-    JournalPlace place = new JournalPlace(round.term(), index);
-    Proposal before = rounds.put(place, round);
-    if (before != null) {
-      // One leader gives an index twice only if the first entry did not get into its journal.
-      before.told(superseded(place));
+  /** Tracks a proposal until it completes. Called under the journal lock. */
+  void add(long index, Proposal proposal) {
+    EntryId entryId = new EntryId(proposal.term(), index);
+    Proposal previous = proposals.put(entryId, proposal);
+    if (previous != null) {
+      // A leader reuses an index only if the first entry was not appended to its journal.
+      previous.reportOutcome(superseded(entryId));
     }
-    var _ = round.outcome().whenComplete((_, _) -> rounds.remove(place, round));
+    var _ = proposal.outcome().whenComplete((_, _) -> proposals.remove(entryId, proposal));
   }
 
   /**
-   * Called when an entry is committed and applied on some replica. Terms never decrease in a
-   * journal. So no entry of an older term can still be committed at this index or behind it.
+   * Resolves proposals after a replica has applied a committed entry. Terms never decrease within a
+   * journal, so no proposal from an older term can still be committed at or after this index.
    *
-   * @param result the state's result; null for one of the engine's own entries
+   * @param result the state machine's result, or null for a Ratis-internal entry
    */
-  void committed(long term, long index, @Nullable Object result) {
-    if (rounds.isEmpty()) {
+  void onCommitted(long term, long index, @Nullable Object result) {
+    if (proposals.isEmpty()) {
       return;
     }
-    Proposal round = rounds.get(new JournalPlace(term, index));
-    if (round != null && result != null) {
-      round.told(new RoundOutcome.Applied(index, result));
+    Proposal proposal = proposals.get(new EntryId(term, index));
+    if (proposal != null && result != null) {
+      proposal.reportOutcome(new ProposalOutcome.Applied(index, result));
     }
-    rounds
-        .headMap(new JournalPlace(term, 0))
+    proposals
+        .headMap(new EntryId(term, 0))
         .forEach(
-            (place, older) -> {
-              if (place.index() >= index) {
-                older.told(superseded(place));
+            (entryId, older) -> {
+              if (entryId.index() >= index) {
+                older.reportOutcome(superseded(entryId));
               }
             });
   }
 
-  private static RoundOutcome superseded(JournalPlace place) {
-    return new RoundOutcome.NotAppended("a later leader has not got it: index " + place.index());
+  private static ProposalOutcome superseded(EntryId entryId) {
+    return new ProposalOutcome.NotAppended(
+        "the entry at index " + entryId.index() + " was superseded by a newer leader");
   }
 
-  /** Called when no replica is left here that could report an outcome. */
+  /** Abandons all proposals when no local replica remains to report their outcomes. */
   void abandon(String reason) {
-    rounds.values().forEach(round -> round.abandoned(reason));
+    proposals.values().forEach(proposal -> proposal.abandon(reason));
   }
 }

@@ -8,103 +8,108 @@ import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The progress of a replica's apply, journal and election, for the watchdog. Thread-safe. Only
- * {@link #probeJournal} may block.
+ * Progress counters of a replica's state machine, journal and election, which the watchdog uses to
+ * detect stalls. Thread-safe. Only {@link #probeJournal} may block.
  */
 public final class ReplicaProgress {
   private volatile RaftServer.@Nullable Division division;
 
-  /** The index that is being applied, -1 for none. */
-  private volatile long applying = -1;
+  /** The index being applied, or -1 if there is none. */
+  private volatile long applyingIndex = -1;
 
-  /** The index of the journal's last entry at the last probe. */
-  private volatile long journalled = -1;
+  /** The journal's last index as of the most recent probe. */
+  private volatile long lastJournalIndex = -1;
 
-  /** True while the journal is being asked for its end. */
+  /** True while {@link #probeJournal} is reading the last index. */
   private volatile boolean probing;
 
-  /** The number of votes that the replica has asked for. */
-  private final AtomicLong votesAsked = new AtomicLong();
+  /** The number of vote requests that the replica has sent. */
+  private final AtomicLong voteRequestCount = new AtomicLong();
 
-  private final Set<String> stalled = new ConcurrentSkipListSet<>();
+  private final Set<String> stalledOperations = new ConcurrentSkipListSet<>();
 
   /** Called when the replica has been added to its server. */
-  void of(RaftServer.Division itsDivision) {
-    division = itsDivision;
+  void attach(RaftServer.Division replicaDivision) {
+    division = replicaDivision;
   }
 
-  void applies(long index) {
-    applying = index;
+  void onApplyStarted(long index) {
+    applyingIndex = index;
   }
 
-  void hasApplied() {
-    applying = -1;
+  void onApplyFinished() {
+    applyingIndex = -1;
   }
 
-  /** Called when the replica asks another member for a vote, of any kind. */
-  public void asksForVote() {
-    votesAsked.incrementAndGet();
+  /** Records that the replica is sending a vote or pre-vote request. */
+  public void onVoteRequested() {
+    voteRequestCount.incrementAndGet();
   }
 
   /**
-   * The number of votes that the replica has asked for, while it is a candidate; empty otherwise. A
-   * candidate asks again and again.
+   * Returns the number of vote requests sent, or empty if the replica is not a candidate. The count
+   * keeps growing for a healthy candidate.
    */
-  public OptionalLong electionStep() {
-    RaftServer.Division now = division;
-    return now != null && now.getInfo().isAlive() && now.getInfo().isCandidate()
-        ? OptionalLong.of(votesAsked.get())
+  public OptionalLong electionProgress() {
+    RaftServer.Division current = division;
+    return current != null && current.getInfo().isAlive() && current.getInfo().isCandidate()
+        ? OptionalLong.of(voteRequestCount.get())
         : OptionalLong.empty();
   }
 
-  /** The index of the entry that is being applied; empty while there is none. */
-  public OptionalLong applyStep() {
-    long now = applying;
-    return now < 0 ? OptionalLong.empty() : OptionalLong.of(now);
+  /** Returns the index being applied, or empty if there is none. */
+  public OptionalLong applyProgress() {
+    long index = applyingIndex;
+    return index < 0 ? OptionalLong.empty() : OptionalLong.of(index);
   }
 
-  /** The last forced index of the journal, while there is more to force; empty otherwise. */
-  public OptionalLong journalStep() {
-    RaftServer.Division now = division;
-    if (now == null) {
+  /** Returns the journal's flush index, or empty if no entries are waiting for an fsync. */
+  public OptionalLong journalProgress() {
+    RaftServer.Division current = division;
+    if (current == null) {
       return OptionalLong.empty();
     }
-    long forced = now.getRaftLog().getFlushIndex();
-    return journalled > forced ? OptionalLong.of(forced) : OptionalLong.empty();
+    long flushIndex = current.getRaftLog().getFlushIndex();
+    return lastJournalIndex > flushIndex ? OptionalLong.of(flushIndex) : OptionalLong.empty();
   }
 
-  /** Returns the watchdog's probe while it asks this replica's journal; empty otherwise. */
-  public OptionalLong probeStep(OptionalLong probe) {
-    return probing ? probe : OptionalLong.empty();
+  /**
+   * Returns the watchdog's probe number if this replica's journal is being probed, otherwise empty.
+   */
+  public OptionalLong probeProgress(OptionalLong probeNumber) {
+    return probing ? probeNumber : OptionalLong.empty();
   }
 
-  /** Asks the journal for its end. May block for as long as Ratis changes the journal in memory. */
+  /** Samples the journal's last index. May block while Ratis modifies the in-memory journal. */
   public void probeJournal() {
-    RaftServer.Division now = division;
-    if (now == null || !now.getInfo().isAlive()) {
+    RaftServer.Division current = division;
+    if (current == null || !current.getInfo().isAlive()) {
       return;
     }
     probing = true;
     try {
-      journalled = now.getRaftLog().getNextIndex() - 1;
+      lastJournalIndex = current.getRaftLog().getNextIndex() - 1;
     } catch (IllegalStateException e) {
-      journalled = -1; // Ratis has closed its journal meanwhile
+      lastJournalIndex = -1; // Ratis closed the journal concurrently.
     } finally {
       probing = false;
     }
   }
 
-  /** Records that a part of the replica has stalled, or goes on. */
-  public void stalled(String what, boolean standsStill) {
-    if (standsStill) {
-      stalled.add(what);
+  /** Marks an operation as stalled or resumed. */
+  public void setStalled(String operation, boolean isStalled) {
+    if (isStalled) {
+      stalledOperations.add(operation);
     } else {
-      stalled.remove(what);
+      stalledOperations.remove(operation);
     }
   }
 
-  /** The names of the stalled parts, for people; empty if there are none. */
-  public String stalled() {
-    return String.join(", ", stalled);
+  /**
+   * Returns the comma-separated names of the stalled operations, or an empty string if there are
+   * none.
+   */
+  public String stalledOperations() {
+    return String.join(", ", stalledOperations);
   }
 }

@@ -1,7 +1,7 @@
 package io.ottla.replication.replica;
 
 import io.ottla.replication.api.Proposal;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -27,10 +27,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The entries that one replica was given to append while it leads. It hands rounds to the engine,
- * and the engine's answers to the rounds. Thread-safe.
- */
+/** Submits a leader's proposals to Ratis and completes them from the Ratis replies. Thread-safe. */
 final class Submissions {
   private static final Logger LOG = LoggerFactory.getLogger(Submissions.class);
 
@@ -38,15 +35,14 @@ final class Submissions {
   private final AtomicLong callId = new AtomicLong();
   private final Consumer<Error> onError;
 
-  /** The rounds whose outcome is open. */
-  private final Set<Proposal> open = ConcurrentHashMap.newKeySet();
+  /** The proposals that have no outcome yet. */
+  private final Set<Proposal> pending = ConcurrentHashMap.newKeySet();
 
-  /** The reason why rounds get no more answers here; null while they do. */
-  private volatile @Nullable String ended;
+  /** The reason passed to {@link #close}, or null while proposals are accepted. */
+  private volatile @Nullable String closeReason;
 
   /**
-   * Carries an entry's result through the engine by reference, as {@link Proposal} carries the
-   * entry.
+   * Passes an entry's result through Ratis by reference, as {@link Proposal} does for the entry.
    */
   record ResultMessage(Object result) implements Message {
     @Override
@@ -56,81 +52,82 @@ final class Submissions {
   }
 
   /**
-   * @param onError called after an error in the engine. The engine may be between two steps of the
-   *     journal, so only a new start may judge the journal
+   * Creates an instance for one replica.
+   *
+   * @param onError called if Ratis throws an {@code Error}. The journal may then be inconsistent
+   *     and cannot be trusted until a restart has validated it
    */
   Submissions(Consumer<Error> onError) {
     this.onError = onError;
   }
 
-  CompletableFuture<RoundOutcome> submit(
+  CompletableFuture<ProposalOutcome> submit(
       RaftServer.Division division, long term, ByteBuffer payload) {
-    Proposal round = new Proposal(term, payload);
-    open.add(round);
-    var _ = round.outcome().whenComplete((outcome, failure) -> open.remove(round));
-    String reason = ended;
+    Proposal proposal = new Proposal(term, payload);
+    pending.add(proposal);
+    var _ = proposal.outcome().whenComplete((outcome, failure) -> pending.remove(proposal));
+    String reason = closeReason;
     if (reason != null) {
-      round.failed(reason);
-      return round.outcome();
+      proposal.fail(reason);
+      return proposal.outcome();
     }
     try {
-      // The division has the same method as the server, without a thread hop.
+      // Call the division directly to avoid the server's thread handoff.
       var _ =
           ((RaftClientAsynchronousProtocol) division)
-              .submitClientRequestAsync(request(division, round))
-              .whenComplete((reply, failure) -> finish(round, reply, failure));
+              .submitClientRequestAsync(newRequest(division, proposal))
+              .whenComplete((reply, failure) -> complete(proposal, reply, failure));
     } catch (IOException | RuntimeException e) {
-      round.failed(reasonOf(e));
+      proposal.fail(reasonOf(e));
     } catch (Error e) {
-      round.failed(reasonOf(e));
+      proposal.fail(reasonOf(e));
       onError.accept(e);
     }
-    return round.outcome();
+    return proposal.outcome();
   }
 
-  private RaftClientRequest request(RaftServer.Division division, Proposal round) {
-    long call = callId.incrementAndGet();
+  private RaftClientRequest newRequest(RaftServer.Division division, Proposal proposal) {
+    long id = callId.incrementAndGet();
     return RaftClientRequest.newBuilder()
         .setClientId(clientId)
         .setServerId(division.getId())
         .setGroupId(division.getMemberId().getGroupId())
-        .setCallId(call)
-        .setRepliedCallIds(List.of(call - 1))
-        .setMessage(round)
+        .setCallId(id)
+        .setRepliedCallIds(List.of(id - 1))
+        .setMessage(proposal)
         .setType(RaftClientRequest.writeRequestType())
         .build();
   }
 
-  /** Ends a round by the engine's reply, or by the failure in place of one. */
-  private static void finish(
-      Proposal round, @Nullable RaftClientReply reply, @Nullable Throwable failure) {
+  /** Completes a proposal from the Ratis reply or exception. */
+  private static void complete(
+      Proposal proposal, @Nullable RaftClientReply reply, @Nullable Throwable failure) {
     if (failure != null) {
-      round.failed(reasonOf(failure));
+      proposal.fail(reasonOf(failure));
     } else if (Objects.requireNonNull(reply).isSuccess()) {
-      round.applied(reply.getLogIndex(), ((ResultMessage) reply.getMessage()).result());
+      proposal.onApplied(reply.getLogIndex(), ((ResultMessage) reply.getMessage()).result());
     } else {
-      round.failed(reasonOf(reply.getException()));
+      proposal.fail(reasonOf(reply.getException()));
     }
   }
 
   /**
-   * Returns the reason in words for a client, which knows nothing of the engine's classes and
-   * servers.
+   * Translates a failure into a client-facing reason that exposes no Ratis class or server names.
    */
   private static String reasonOf(@Nullable Throwable failure) {
-    LOG.debug("a round failed", failure);
+    LOG.debug("proposal failed", failure);
     return switch (failure) {
-      case StateMachineException refused -> refused.getMessage();
+      case StateMachineException rejection -> rejection.getMessage();
       case NotLeaderException _, LeaderNotReadyException _, LeaderSteppingDownException _ ->
-          "its leader has lost its leadership";
-      case ResourceUnavailableException _ -> "its leader has too much to write";
-      case null, default -> "its leader has failed";
+          "the leader has lost its leadership";
+      case ResourceUnavailableException _ -> "the leader has too many pending writes";
+      case null, default -> "the leader has failed";
     };
   }
 
-  /** Fails every round, including later ones. The engine's answers no longer count. */
-  void end(String reason) {
-    ended = reason; // a thread that adds a round after this sees the reason
-    open.forEach(round -> round.failed(reason));
+  /** Fails all pending and future proposals without waiting for their Ratis replies. */
+  void close(String reason) {
+    closeReason = reason; // Set first, so that a concurrent submit() sees it.
+    pending.forEach(proposal -> proposal.fail(reason));
   }
 }

@@ -1,6 +1,6 @@
 /**
- * One replica of a group. It applies entries in their order, answers their submitters, and reports
- * stalled parts. Called by the engine's threads.
+ * The runtime of a single replica: applies entries in order, completes proposals and reports
+ * stalled operations. Called on Ratis threads.
  */
 @NullMarked
 package io.ottla.replication.replica;

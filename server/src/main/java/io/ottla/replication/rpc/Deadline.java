@@ -11,78 +11,82 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The time limit of one piece of work on a socket. When it is over, the socket is closed, which
- * ends a blocked write as well as a blocked read. Thread-safe.
+ * A deadline for a socket operation. On expiry the socket is closed, which aborts blocked writes as
+ * well as blocked reads. Thread-safe.
  *
- * <p>One thread looks at all limits, many times a second. A timer for each call would wake a thread
- * each time, which costs more than the rest of the call. So a limit may last a little longer.
+ * <p>A single thread polls all deadlines, so they may expire slightly late. A timer per call would
+ * wake a thread each time, which costs more than the rest of the call.
  *
- * <p>The socket must be the plain one. Closing a TLS socket waits for a write that is blocked.
+ * <p>The socket must be the underlying TCP socket, because closing a TLS socket waits for a blocked
+ * write.
  */
 final class Deadline implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Deadline.class);
-  private static final long LOOK_EVERY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  private static final Set<Deadline> RUNNING = ConcurrentHashMap.newKeySet();
+  private static final Set<Deadline> ACTIVE = ConcurrentHashMap.newKeySet();
 
   static {
-    Thread.ofPlatform().daemon().name("peer-deadlines").start(Deadline::look);
+    Thread.ofPlatform().daemon().name("peer-deadlines").start(Deadline::checkLoop);
   }
 
-  private final Socket plain;
-  private final long endNanos;
-  private final BooleanSupplier goesOn;
-  private volatile boolean over;
+  private final Socket rawSocket;
+  private final long deadlineNanos;
+  private final BooleanSupplier keepWaiting;
+  private volatile boolean expired;
 
-  private Deadline(Socket plain, Duration limit, BooleanSupplier goesOn) {
-    this.plain = plain;
-    this.goesOn = goesOn;
-    this.endNanos = System.nanoTime() + limit.toNanos();
+  private Deadline(Socket rawSocket, Duration timeout, BooleanSupplier keepWaiting) {
+    this.rawSocket = rawSocket;
+    this.keepWaiting = keepWaiting;
+    this.deadlineNanos = System.nanoTime() + timeout.toNanos();
   }
 
-  private static void look() {
+  private static void checkLoop() {
     while (true) {
-      LockSupport.parkNanos(LOOK_EVERY_NANOS);
+      LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
       try {
-        endLate(System.nanoTime());
-      } catch (RuntimeException | Error e) { // without this thread, calls would wait for ever
-        LOG.error("late calls were not ended, trying again", e);
+        expireOverdue(System.nanoTime());
+        // Without this thread, calls would never time out.
+      } catch (RuntimeException | Error e) {
+        LOG.error("failed to expire overdue calls, retrying", e);
       }
     }
   }
 
-  private static void endLate(long now) {
-    for (Deadline due : RUNNING.stream().filter(each -> now - each.endNanos >= 0).toList()) {
-      if (!due.goesOn.getAsBoolean() && RUNNING.remove(due)) { // or the work was done just now
-        due.over = true;
-        Sockets.close(due.plain);
+  private static void expireOverdue(long nowNanos) {
+    for (Deadline overdue :
+        ACTIVE.stream().filter(deadline -> nowNanos - deadline.deadlineNanos >= 0).toList()) {
+      // The removal fails if the operation has just finished.
+      if (!overdue.keepWaiting.getAsBoolean() && ACTIVE.remove(overdue)) {
+        overdue.expired = true;
+        Sockets.closeQuietly(overdue.rawSocket);
       }
     }
   }
 
-  static Deadline start(Socket plain, Duration limit) {
-    return start(plain, limit, () -> false);
+  static Deadline start(Socket rawSocket, Duration timeout) {
+    return start(rawSocket, timeout, () -> false);
   }
 
   /**
-   * Starts a limit that may be exceeded.
+   * Starts a deadline that can be extended.
    *
-   * @param goesOn asked again and again once the time is over; must not block
+   * @param keepWaiting polled after the timeout has elapsed; true postpones expiry. Must not block
    */
-  static Deadline start(Socket plain, Duration limit, BooleanSupplier goesOn) {
-    Deadline deadline = new Deadline(plain, limit, goesOn);
-    RUNNING.add(deadline);
+  static Deadline start(Socket rawSocket, Duration timeout, BooleanSupplier keepWaiting) {
+    Deadline deadline = new Deadline(rawSocket, timeout, keepWaiting);
+    ACTIVE.add(deadline);
     return deadline;
   }
 
-  /** Returns whether the time was over before the work was done. */
-  boolean isOver() {
-    return over;
+  /** Returns whether the deadline expired before the operation finished. */
+  boolean isExpired() {
+    return expired;
   }
 
-  /** Ends the limit: the work is done. */
+  /** Cancels the deadline once the operation has finished. */
   @Override
   public void close() {
-    RUNNING.remove(this);
+    ACTIVE.remove(this);
   }
 }

@@ -9,20 +9,21 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * One request or one answer between two nodes. One owner at a time.
+ * A request or response between two nodes. Not thread-safe.
  *
- * <h2>Bytes</h2>
+ * <h2>Format</h2>
  *
  * <pre>{@code
  * body length i32 | kind u8 | crc32c of the body i32 | body
  * }</pre>
  *
- * The length is checked before memory is taken for the body, and the checksum before anybody reads
- * the body. TCP's own checksum misses some damage, and private networks may do without TLS.
+ * The length is validated before the body is allocated, and the checksum before the body is used.
+ * The checksum is needed because the TCP checksum misses some corruption and TLS is optional on
+ * private networks.
  */
 public final class Frame {
-  /** The kind of an answer that says why there is no other: the body is a sentence. */
-  static final int REFUSAL = 0;
+  /** The kind of an error response, whose body is a UTF-8 error message. */
+  static final int ERROR_KIND = 0;
 
   private static final int HEADER_BYTES = 9;
   private static final int MAX_KIND = 255;
@@ -38,13 +39,13 @@ public final class Frame {
   }
 
   /**
-   * Returns a frame whose body is still to be written, by {@link #body}.
+   * Allocates a frame whose body the caller then fills through {@link #body}.
    *
-   * @param kind from 1 to 255; each service gives them a meaning
+   * @param kind a service-defined message type from 1 to 255
    */
   public static Frame allocate(int kind, int bodyBytes) {
-    if (kind < REFUSAL || kind > MAX_KIND) {
-      throw new IllegalArgumentException("no kind of frame: " + kind);
+    if (kind < ERROR_KIND || kind > MAX_KIND) {
+      throw new IllegalArgumentException("invalid frame kind: " + kind);
     }
     return new Frame(kind, new byte[Math.addExact(HEADER_BYTES, bodyBytes)]);
   }
@@ -55,15 +56,15 @@ public final class Frame {
     return frame;
   }
 
-  static Frame refusal(String reason) {
-    return of(REFUSAL, reason.getBytes(UTF_8));
+  static Frame error(String reason) {
+    return of(ERROR_KIND, reason.getBytes(UTF_8));
   }
 
   public int kind() {
     return kind;
   }
 
-  /** Returns the whole body. Changes go into the frame. */
+  /** Returns a new writable view of the entire body. */
   public ByteBuffer body() {
     return ByteBuffer.wrap(bytes, HEADER_BYTES, bytes.length - HEADER_BYTES).slice();
   }
@@ -76,14 +77,17 @@ public final class Frame {
     return UTF_8.decode(body()).toString();
   }
 
-  private static int sum(byte[] bytes) {
+  private static int checksum(byte[] bytes) {
     CRC32C checksum = new CRC32C();
     checksum.update(bytes, HEADER_BYTES, bytes.length - HEADER_BYTES);
     return (int) checksum.getValue();
   }
 
   void write(OutputStream out) throws IOException {
-    ByteBuffer.wrap(bytes).putInt(bytes.length - HEADER_BYTES).put((byte) kind).putInt(sum(bytes));
+    ByteBuffer.wrap(bytes)
+        .putInt(bytes.length - HEADER_BYTES)
+        .put((byte) kind)
+        .putInt(checksum(bytes));
     out.write(bytes);
     out.flush();
   }
@@ -91,21 +95,22 @@ public final class Frame {
   /**
    * Reads the next frame.
    *
-   * @param limitBytes the longest body that is accepted
-   * @throws java.io.EOFException if the stream ends before the frame does
-   * @throws IOException if the body is too long or damaged; nothing else can be read then
+   * @param maxBodyBytes the maximum accepted body size
+   * @throws java.io.EOFException if the stream ends before the frame is complete
+   * @throws IOException if the body is too large or corrupt, after which the stream is unusable
    */
-  static Frame read(DataInputStream in, int limitBytes) throws IOException {
+  static Frame read(DataInputStream in, int maxBodyBytes) throws IOException {
     int length = in.readInt();
     int kind = in.readUnsignedByte();
-    int sum = in.readInt();
-    if (length < 0 || length > limitBytes) {
-      throw new IOException("a frame of " + length + " bytes, at most " + limitBytes + " may come");
+    int expectedChecksum = in.readInt();
+    if (length < 0 || length > maxBodyBytes) {
+      throw new IOException(
+          "invalid frame size of " + length + " bytes, the maximum is " + maxBodyBytes);
     }
     byte[] bytes = new byte[HEADER_BYTES + length];
     in.readFully(bytes, HEADER_BYTES, length);
-    if (sum(bytes) != sum) {
-      throw new IOException("a frame of " + length + " bytes arrived damaged");
+    if (checksum(bytes) != expectedChecksum) {
+      throw new IOException("checksum mismatch in a frame of " + length + " bytes");
     }
     return new Frame(kind, bytes);
   }

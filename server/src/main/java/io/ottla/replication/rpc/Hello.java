@@ -17,56 +17,61 @@ import java.nio.ByteBuffer;
  * The answer is the protocol that both ends speak from now on, as u16. A rolling upgrade requires
  * that the version ranges of the two builds overlap.
  *
- * @param oldest the oldest protocol that the caller speaks
- * @param newest the newest protocol that the caller speaks
+ * @param minVersion the oldest protocol that the caller speaks
+ * @param maxVersion the newest protocol that the caller speaks
  */
-record Hello(int oldest, int newest, String service) {
+record Hello(int minVersion, int maxVersion, String service) {
   static final int KIND = 1;
 
-  /** The longest body. Nothing longer is read from somebody who has not said hello. */
-  static final int LIMIT_BYTES = 512;
+  /** Maximum body size, which bounds what is read from a peer before a valid hello. */
+  static final int MAX_BODY_BYTES = 512;
 
-  static final int OLDEST = 3;
-  static final int NEWEST = 3;
+  static final int MIN_VERSION = 3;
+  static final int MAX_VERSION = 3;
 
   private static final int MAGIC = 0x4f545052;
   private static final int FIXED_BYTES = 8;
 
-  static Hello to(String service) {
-    return new Hello(OLDEST, NEWEST, service);
+  static Hello forService(String service) {
+    return new Hello(MIN_VERSION, MAX_VERSION, service);
   }
 
   Frame toFrame() {
     byte[] name = service.getBytes(UTF_8);
     Frame frame = Frame.allocate(KIND, FIXED_BYTES + name.length);
-    frame.body().putInt(MAGIC).putShort((short) oldest).putShort((short) newest).put(name);
+    frame.body().putInt(MAGIC).putShort((short) minVersion).putShort((short) maxVersion).put(name);
     return frame;
   }
 
-  static Hello of(Frame frame) throws IOException {
+  static Hello parse(Frame frame) throws IOException {
     ByteBuffer body = frame.body();
     if (frame.kind() != KIND || body.remaining() < FIXED_BYTES || body.getInt() != MAGIC) {
-      throw new IOException("this is no hello of a node");
+      throw new IOException("invalid hello frame");
     }
-    int oldest = Short.toUnsignedInt(body.getShort());
-    int newest = Short.toUnsignedInt(body.getShort());
-    return new Hello(oldest, newest, UTF_8.decode(body).toString());
+    int minVersion = Short.toUnsignedInt(body.getShort());
+    int maxVersion = Short.toUnsignedInt(body.getShort());
+    return new Hello(minVersion, maxVersion, UTF_8.decode(body).toString());
   }
 
-  /** Returns the newest protocol that both ends speak. */
-  int common() throws IOException {
-    int common = Math.min(newest, NEWEST);
-    if (common < Math.max(oldest, OLDEST)) {
+  /**
+   * Returns the highest protocol version that both sides support.
+   *
+   * @throws IOException if there is no common version
+   */
+  int negotiateVersion() throws IOException {
+    int version = Math.min(maxVersion, MAX_VERSION);
+    if (version < Math.max(minVersion, MIN_VERSION)) {
       throw new IOException(
-          "this node speaks the protocols %d to %d, the caller %d to %d: upgrade the older one"
-              .formatted(OLDEST, NEWEST, oldest, newest));
+          ("this node supports protocol versions %d to %d, but the caller supports %d to %d:"
+                  + " upgrade the older node")
+              .formatted(MIN_VERSION, MAX_VERSION, minVersion, maxVersion));
     }
-    return common;
+    return version;
   }
 
-  static Frame answer(int protocol) {
+  static Frame response(int version) {
     Frame frame = Frame.allocate(KIND, Short.BYTES);
-    frame.body().putShort((short) protocol);
+    frame.body().putShort((short) version);
     return frame;
   }
 }

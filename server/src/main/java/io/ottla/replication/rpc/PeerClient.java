@@ -16,40 +16,44 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client of one service of another node. Each call has a connection for itself, which is kept
- * for the next call. Never repeats a call. Thread-safe; the monitor guards {@code idle} and {@code
- * opening}, and is never held across I/O.
+ * A client for one service on another node. Each call has exclusive use of a pooled connection.
+ * Calls are never retried.
  *
- * <p>A handshake costs a busy machine far more than a call. So calls make one at a time, on a
- * thread of its own. It goes on when its caller gives up, and the next call gets the connection.
- * All limits grow while the node's answers are slow.
+ * <p>On a busy machine, a handshake costs far more than a call, so the pool opens one connection at
+ * a time, on a background thread. The attempt continues if its caller times out, and the next call
+ * gets the connection. All timeouts are extended while the node responds slowly.
+ *
+ * <p>Thread-safe. The monitor guards {@code idleConnections} and {@code pendingConnect} and is
+ * never held during I/O.
  */
 public final class PeerClient implements AutoCloseable {
-  private static final Duration CONNECT_LIMIT = Duration.ofSeconds(2);
-  private static final Duration MOST_EXTRA = Duration.ofSeconds(8);
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration MAX_TIMEOUT_EXTENSION = Duration.ofSeconds(8);
 
-  /** A limit grows by this multiple of the slowest recent answer. */
-  private static final int EXTRA_FACTOR = 3;
+  /** Timeouts are extended by this multiple of the highest recent latency. */
+  private static final int LATENCY_MULTIPLIER = 3;
 
   private final Supplier<InetSocketAddress> address;
   private final Optional<PeerTls> tls;
   private final String service;
-  private final PeerLatency slowness = new PeerLatency(1);
-  private final Deque<PeerConnection> idle = new ArrayDeque<>();
-  private @Nullable ConnectAttempt opening;
+  private final PeerLatency latency = new PeerLatency(1);
+  private final Deque<PeerConnection> idleConnections = new ArrayDeque<>();
+  private @Nullable ConnectAttempt pendingConnect;
   private volatile boolean closed;
 
-  /** The time before which no connection for calls is tried, as the last one was refused. */
-  private volatile long restsUntilNanos = System.nanoTime();
+  /** Earliest time for the pool's next connection attempt after a rejected handshake. */
+  private volatile long backoffUntilNanos = System.nanoTime();
 
-  /** One try to make a connection for calls. The client's monitor guards its field. */
+  /** An attempt to open a pooled connection. Its field is guarded by the client's monitor. */
   private static final class ConnectAttempt {
     @Nullable IOException failure;
   }
 
   /**
-   * @param address asked for each connection, because a node may move
-   * @param tls this node's identity; empty in private networks without TLS
+   * Creates a client that connects on first use.
+   *
+   * @param address called for each new connection, because a node's address may change
+   * @param tls this node's TLS configuration, or empty for plaintext on a private network
    */
   public PeerClient(Supplier<InetSocketAddress> address, Optional<PeerTls> tls, String service) {
     this.address = address;
@@ -58,106 +62,112 @@ public final class PeerClient implements AutoCloseable {
   }
 
   /**
-   * Opens a connection that belongs to the caller.
+   * Opens a dedicated connection, which the caller must close.
    *
-   * @param isWanted says whether a slow handshake is still worth waiting for; must not block
+   * @param keepWaiting polled after the connect timeout; true continues a slow handshake. Must not
+   *     block
    */
-  public PeerConnection connect(BooleanSupplier isWanted) throws IOException {
-    long begunNanos = System.nanoTime();
-    PeerConnection made = PeerConnection.open(address.get(), tls, service, CONNECT_LIMIT, isWanted);
-    slowness.answered(begunNanos, System.nanoTime());
-    return made;
+  public PeerConnection connect(BooleanSupplier keepWaiting) throws IOException {
+    long startNanos = System.nanoTime();
+    PeerConnection connection =
+        PeerConnection.open(address.get(), tls, service, CONNECT_TIMEOUT, keepWaiting);
+    latency.recordResponse(startNanos, System.nanoTime());
+    return connection;
   }
 
-  /** Returns the time to wait for this node in place of the usual one. */
-  public Duration limit(Duration usual) {
-    Duration extra = slowness.at(System.nanoTime()).multipliedBy(EXTRA_FACTOR);
-    return usual.plus(extra.compareTo(MOST_EXTRA) < 0 ? extra : MOST_EXTRA);
+  /** Returns the base timeout, extended according to the node's recent latency. */
+  public Duration adjustTimeout(Duration baseTimeout) {
+    Duration extension = latency.estimate(System.nanoTime()).multipliedBy(LATENCY_MULTIPLIER);
+    return baseTimeout.plus(
+        extension.compareTo(MAX_TIMEOUT_EXTENSION) < 0 ? extension : MAX_TIMEOUT_EXTENSION);
   }
 
   /**
-   * Sends a request and waits for its answer. If the connection breaks, those that are kept are
-   * closed as well, because they have probably broken, too.
+   * Sends a request and blocks until the response arrives. If the connection breaks, the idle
+   * connections are closed too, since they are probably also broken.
    *
-   * @param limit the usual time for the answer, once there is a connection
+   * @param timeout the base response timeout, excluding the time to obtain a connection
+   * @throws CallRejectedException if the node responds with an error
+   * @throws SocketTimeoutException if no connection or response is obtained in time
    */
-  public Frame call(Frame request, Duration limit) throws IOException {
-    PeerConnection connection = take();
-    long begunNanos = System.nanoTime();
+  public Frame call(Frame request, Duration timeout) throws IOException {
+    PeerConnection connection = acquire();
+    long startNanos = System.nanoTime();
     try {
-      Frame answer = connection.call(request, limit(limit));
-      slowness.answered(begunNanos, System.nanoTime());
-      return answer;
-    } catch (CallRefusedException | SocketTimeoutException e) {
+      Frame response = connection.call(request, adjustTimeout(timeout));
+      latency.recordResponse(startNanos, System.nanoTime());
+      return response;
+    } catch (CallRejectedException | SocketTimeoutException e) {
       throw e;
     } catch (IOException e) {
       closeIdle();
       throw e;
     } finally {
-      keep(connection);
+      release(connection);
     }
   }
 
-  /** Waits for a connection that another call gives back, or for a new one. */
-  private synchronized PeerConnection take() throws IOException {
-    long begunNanos = System.nanoTime();
-    while (idle.isEmpty()) {
-      Duration limit = limit(CONNECT_LIMIT);
-      long leftNanos = limit.toNanos() - (System.nanoTime() - begunNanos);
+  /** Takes an idle connection, waiting if necessary until one is released or opened. */
+  private synchronized PeerConnection acquire() throws IOException {
+    long startNanos = System.nanoTime();
+    while (idleConnections.isEmpty()) {
+      Duration timeout = adjustTimeout(CONNECT_TIMEOUT);
+      long remainingNanos = timeout.toNanos() - (System.nanoTime() - startNanos);
       if (closed) {
-        throw new IOException("the client of " + service + " is closed");
+        throw new IOException("the client for " + service + " is closed");
       }
-      if (leftNanos <= 0) {
+      if (remainingNanos <= 0) {
         throw new SocketTimeoutException(
-            "no connection to " + service + " within " + limit.toMillis() + " ms");
+            "no connection to " + service + " within " + timeout.toMillis() + " ms");
       }
-      ConnectAttempt awaited = opening == null ? beginOpening() : opening;
+      ConnectAttempt attempt = pendingConnect == null ? startConnect() : pendingConnect;
       try {
-        TimeUnit.NANOSECONDS.timedWait(this, leftNanos);
+        TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        throw new InterruptedIOException("interrupted before a connection to " + service);
+        throw new InterruptedIOException("interrupted while connecting to " + service);
       }
-      if (idle.isEmpty() && awaited.failure != null) {
-        throw awaited.failure;
+      if (idleConnections.isEmpty() && attempt.failure != null) {
+        throw attempt.failure;
       }
     }
-    return idle.removeFirst();
+    return idleConnections.removeFirst();
   }
 
-  private synchronized ConnectAttempt beginOpening() {
-    ConnectAttempt begun = new ConnectAttempt();
-    Thread.ofVirtual().name("peer-connect").start(() -> open(begun));
-    opening = begun;
-    return begun;
+  private synchronized ConnectAttempt startConnect() {
+    ConnectAttempt attempt = new ConnectAttempt();
+    Thread.ofVirtual().name("peer-connect").start(() -> runConnect(attempt));
+    pendingConnect = attempt;
+    return attempt;
   }
 
-  private void open(ConnectAttempt own) {
-    LockSupport.parkNanos(restsUntilNanos - System.nanoTime());
-    long begunNanos = System.nanoTime();
+  private void runConnect(ConnectAttempt attempt) {
+    LockSupport.parkNanos(backoffUntilNanos - System.nanoTime());
+    long startNanos = System.nanoTime();
     IOException failure = null;
     try {
-      keep(connect(() -> !closed));
-    } catch (CallRefusedException e) {
-      // A node that is starting must not spend all its time on handshakes that it refuses.
-      restsUntilNanos = System.nanoTime() + (System.nanoTime() - begunNanos);
+      release(connect(() -> !closed));
+    } catch (CallRejectedException e) {
+      // Back off, so that a starting node does not spend all its time on handshakes that it
+      // rejects.
+      backoffUntilNanos = System.nanoTime() + (System.nanoTime() - startNanos);
       failure = e;
     } catch (IOException e) {
       failure = e;
-    } catch (RuntimeException | Error e) { // those who wait must learn of it
-      failure = new IOException("no connection to " + service, e);
+    } catch (RuntimeException | Error e) { // Waiting callers must be notified of any failure.
+      failure = new IOException("failed to connect to " + service, e);
     }
     synchronized (this) {
-      own.failure = failure;
-      opening = null;
+      attempt.failure = failure;
+      pendingConnect = null;
       notifyAll();
     }
   }
 
-  private void keep(PeerConnection connection) {
+  private void release(PeerConnection connection) {
     synchronized (this) {
       if (!closed && connection.isOpen()) {
-        idle.addFirst(connection);
+        idleConnections.addFirst(connection);
         notifyAll();
         return;
       }
@@ -166,13 +176,13 @@ public final class PeerClient implements AutoCloseable {
   }
 
   private void closeIdle() {
-    List<PeerConnection> kept;
+    List<PeerConnection> connections;
     synchronized (this) {
-      kept = List.copyOf(idle);
-      idle.clear();
+      connections = List.copyOf(idleConnections);
+      idleConnections.clear();
       notifyAll();
     }
-    kept.forEach(PeerConnection::close);
+    connections.forEach(PeerConnection::close);
   }
 
   @Override

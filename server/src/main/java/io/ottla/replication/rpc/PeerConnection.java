@@ -12,30 +12,33 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * A connection to one service of another node, with one call at a time. One owner at a time; any
- * thread may close it.
+ * A connection to one service on another node, which carries one call at a time. Not thread-safe,
+ * except that any thread may close it.
  *
  * <h2>Failure</h2>
  *
- * If {@link #open} fails, no byte of any call was sent. If {@link #call} fails with a {@link
- * CallRefusedException}, the connection goes on. After any other failure it is closed, and the
- * other node may or may not have done what was asked.
+ * If {@link #open} fails, no part of any request was sent. If {@link #call} throws a {@link
+ * CallRejectedException}, the connection remains usable. Any other failure closes the connection,
+ * and the remote node may or may not have executed the request.
  */
 public final class PeerConnection implements AutoCloseable {
-  /** The longest time for a handshake and a hello, at both ends. A busy machine needs seconds. */
-  static final Duration HELLO_LIMIT = Duration.ofSeconds(20);
+  /**
+   * Timeout for the TLS handshake and hello exchange, on both client and server. They can take
+   * seconds on a busy machine.
+   */
+  static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(20);
 
-  /** The longest answer of any service. */
-  private static final int ANSWER_LIMIT_BYTES = 8 * 1024 * 1024;
+  /** Maximum response size for any service. */
+  private static final int MAX_RESPONSE_BYTES = 8 * 1024 * 1024;
 
-  private final Socket plain;
+  private final Socket rawSocket;
   private final Socket socket;
   private final String name;
   private final DataInputStream in;
   private final OutputStream out;
 
-  private PeerConnection(Socket plain, Socket socket, String name) throws IOException {
-    this.plain = plain;
+  private PeerConnection(Socket rawSocket, Socket socket, String name) throws IOException {
+    this.rawSocket = rawSocket;
     this.socket = socket;
     this.name = name;
     this.in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
@@ -45,112 +48,120 @@ public final class PeerConnection implements AutoCloseable {
   /**
    * Connects to a service.
    *
-   * @param tls this node's identity; empty in private networks without TLS
-   * @param limit the time for everything up to the other node's hello
+   * @param tls this node's TLS configuration, or empty for plaintext on a private network
+   * @param timeout the total timeout for connecting, the TLS handshake and the hello exchange
    */
   public static PeerConnection open(
-      InetSocketAddress address, Optional<PeerTls> tls, String service, Duration limit)
+      InetSocketAddress address, Optional<PeerTls> tls, String service, Duration timeout)
       throws IOException {
-    return open(address, tls, service, limit, () -> false);
+    return open(address, tls, service, timeout, () -> false);
   }
 
   /**
-   * Connects to a service of a node that may be slow. Its machine must accept the connection within
-   * the limit. The handshake may then take up to {@link #HELLO_LIMIT}, as a new one would not be
-   * quicker.
+   * Connects to a service on a node that may be slow. The TCP connection must be established within
+   * the timeout. The handshake may then take up to {@link #HANDSHAKE_TIMEOUT}, since starting over
+   * would not be faster.
    *
-   * @param isWanted says, once the limit is over, whether to go on waiting; must not block
+   * @param keepWaiting polled after the timeout; true continues to wait. Must not block
    */
   public static PeerConnection open(
       InetSocketAddress address,
       Optional<PeerTls> tls,
       String service,
-      Duration limit,
-      BooleanSupplier isWanted)
+      Duration timeout,
+      BooleanSupplier keepWaiting)
       throws IOException {
-    Socket plain = new Socket();
+    Socket rawSocket = new Socket();
     String name = service + " at " + address;
-    long begunNanos = System.nanoTime();
+    long startNanos = System.nanoTime();
     Deadline deadline =
         Deadline.start(
-            plain,
-            limit,
+            rawSocket,
+            timeout,
             () ->
-                plain.isConnected()
-                    && System.nanoTime() - begunNanos < HELLO_LIMIT.toNanos()
-                    && isWanted.getAsBoolean());
+                rawSocket.isConnected()
+                    && System.nanoTime() - startNanos < HANDSHAKE_TIMEOUT.toNanos()
+                    && keepWaiting.getAsBoolean());
     try (deadline) {
-      // An address is looked up at each connection, because it may have changed.
-      plain.connect(new InetSocketAddress(address.getHostString(), address.getPort()));
-      Sockets.prepare(plain);
-      Socket socket = tls.isEmpty() ? plain : tls.get().connected(plain, address.getHostString());
-      PeerConnection connection = new PeerConnection(plain, socket, name);
-      connection.exchange(Hello.to(service).toFrame());
+      // Resolve the host name for every connection, because its address may have changed.
+      rawSocket.connect(new InetSocketAddress(address.getHostString(), address.getPort()));
+      Sockets.configure(rawSocket);
+      Socket socket =
+          tls.isEmpty()
+              ? rawSocket
+              : tls.get().handshakeAsClient(rawSocket, address.getHostString());
+      PeerConnection connection = new PeerConnection(rawSocket, socket, name);
+      connection.exchange(Hello.forService(service).toFrame());
       return connection;
     } catch (IOException e) {
-      Sockets.close(plain);
-      throw deadline.isOver() ? late("no connection to " + name, begunNanos, e) : e;
+      Sockets.closeQuietly(rawSocket);
+      throw deadline.isExpired() ? timeoutException("no connection to " + name, startNanos, e) : e;
     }
   }
 
-  private static IOException late(String what, long begunNanos, IOException cause) {
-    Duration waited = Duration.ofNanos(System.nanoTime() - begunNanos);
-    IOException late = new SocketTimeoutException(what + " within " + waited.toMillis() + " ms");
-    late.initCause(cause);
-    return late;
+  private static IOException timeoutException(String message, long startNanos, IOException cause) {
+    Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
+    IOException exception =
+        new SocketTimeoutException(message + " within " + elapsed.toMillis() + " ms");
+    exception.initCause(cause);
+    return exception;
   }
 
   /**
-   * Sends a request and waits for its answer.
+   * Sends a request and blocks until the response arrives.
    *
-   * @throws CallRefusedException if the other node answers that it will not
+   * @throws CallRejectedException if the node responds with an error
+   * @throws SocketTimeoutException if the timeout expires
    */
-  public Frame call(Frame request, Duration limit) throws IOException {
-    return call(request, limit, () -> false);
+  public Frame call(Frame request, Duration timeout) throws IOException {
+    return call(request, timeout, () -> false);
   }
 
   /**
-   * Sends a request to a node that may be slow, and waits for its answer.
+   * Sends a request and blocks until the response arrives, optionally waiting beyond the timeout
+   * for a slow node.
    *
-   * @param isWanted says, once the limit is over, whether to go on waiting; must not block
-   * @throws CallRefusedException if the other node answers that it will not
+   * @param keepWaiting polled after the timeout; true continues to wait. Must not block
+   * @throws CallRejectedException if the node responds with an error
    */
-  public Frame call(Frame request, Duration limit, BooleanSupplier isWanted) throws IOException {
-    long begunNanos = System.nanoTime();
-    Deadline deadline = Deadline.start(plain, limit, isWanted);
+  public Frame call(Frame request, Duration timeout, BooleanSupplier keepWaiting)
+      throws IOException {
+    long startNanos = System.nanoTime();
+    Deadline deadline = Deadline.start(rawSocket, timeout, keepWaiting);
     try (deadline) {
       return exchange(request);
-    } catch (CallRefusedException e) {
+    } catch (CallRejectedException e) {
       throw e;
     } catch (IOException e) {
-      Sockets.close(plain);
-      throw deadline.isOver() ? late("no answer of " + name, begunNanos, e) : e;
+      Sockets.closeQuietly(rawSocket);
+      throw deadline.isExpired() ? timeoutException("no response from " + name, startNanos, e) : e;
     }
   }
 
   private Frame exchange(Frame request) throws IOException {
     request.write(out);
-    Frame answer = Frame.read(in, ANSWER_LIMIT_BYTES);
-    if (answer.kind() == Frame.REFUSAL) {
-      throw new CallRefusedException(answer.text());
+    Frame response = Frame.read(in, MAX_RESPONSE_BYTES);
+    if (response.kind() == Frame.ERROR_KIND) {
+      throw new CallRejectedException(response.text());
     }
-    if (answer.kind() != request.kind()) {
-      throw new IOException("answer of kind " + answer.kind() + " to a " + request.kind());
+    if (response.kind() != request.kind()) {
+      throw new IOException(
+          "response kind " + response.kind() + " does not match request kind " + request.kind());
     }
-    return answer;
+    return response;
   }
 
   /**
-   * Returns the socket of a connection to a {@link SocketService}. Nothing else may be called on
-   * the connection then, except {@link #close}.
+   * Returns the socket of a connection to a {@link SocketService}. Afterwards, only {@link #close}
+   * may be called on this connection.
    */
   public Socket socket() {
     return socket;
   }
 
   /**
-   * Returns whether the other node still has the connection. Call it only between calls; it takes a
-   * millisecond.
+   * Returns whether the remote end of the connection is still open. Blocks for a millisecond and
+   * must not be used during a call.
    */
   public boolean isAlive() {
     try {
@@ -168,12 +179,12 @@ public final class PeerConnection implements AutoCloseable {
   }
 
   public boolean isOpen() {
-    return !plain.isClosed();
+    return !rawSocket.isClosed();
   }
 
-  /** Ends a call that is under way, too. Never blocks. */
+  /** Closes the connection and aborts any call in flight. Never blocks. */
   @Override
   public void close() {
-    Sockets.close(plain);
+    Sockets.closeQuietly(rawSocket);
   }
 }

@@ -7,15 +7,15 @@ import java.nio.file.attribute.FileTime;
 import java.util.List;
 
 /**
- * The files of a node's identity among its peers, all in PEM. Immutable.
+ * The PEM files for TLS between nodes. Immutable.
  *
- * @param certificate the node's certificate, followed by those that vouch for it
- * @param key the private key of the certificate, without a password
- * @param authorities the certificates that vouch for all nodes of the deployment
+ * @param certificate the node's certificate chain, leaf first
+ * @param key the certificate's unencrypted private key
+ * @param authorities the CA certificates trusted for all nodes of the deployment
  */
 public record PeerFiles(Path certificate, Path key, Path authorities) {
-  /** Returns the times of the last changes. */
-  List<FileTime> changedAt() throws IOException {
+  /** Returns the modification times of the three files. */
+  List<FileTime> lastModifiedTimes() throws IOException {
     return List.of(
         Files.getLastModifiedTime(certificate),
         Files.getLastModifiedTime(key),

@@ -6,68 +6,85 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How slowly another node has answered in the last twenty seconds. Only answers count: a node that
- * says nothing may be gone, and nobody should wait longer for that. Thread-safe; a quick answer
- * after a quick one takes no lock.
+ * Estimates a peer's sustained response latency over the last twenty seconds. Only responses are
+ * sampled: a node that does not respond may be down, which must not extend timeouts. Thread-safe;
+ * consecutive fast responses take no lock.
  *
- * <p>Slow answers count once enough of them have come in a row, each to a request that was sent
- * after the answer before. A process that stood still answers late once, however many requests
- * waited for it. A slow one answers late again and again.
+ * <p>Slow responses affect the estimate only as a streak in which each request was sent after the
+ * previous response. This distinguishes a slow node, which is late repeatedly, from a paused
+ * process, which is late once regardless of how many requests were waiting.
  */
 public final class PeerLatency {
-  private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
-  private static final long COUNTS_NANOS = TimeUnit.SECONDS.toNanos(20);
+  private static final long SLOW_THRESHOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
+  private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(20);
 
-  private final int inARow;
+  private final int streakLength;
 
-  /** The last slow answers since a quick one, the oldest first. Replaced under the monitor. */
-  private volatile List<AnswerTime> row = List.of();
+  /**
+   * The latest slow responses since the last fast one, oldest first. Replaced under the monitor.
+   */
+  private volatile List<Sample> streak = List.of();
 
-  /** The quickest answer of each full row, dated at the row's end. Replaced under the monitor. */
-  private volatile List<AnswerTime> counted = List.of();
+  /**
+   * The minimum latency of each complete streak, timestamped at the end of the streak. Replaced
+   * under the monitor.
+   */
+  private volatile List<Sample> streakMinimums = List.of();
 
-  private record AnswerTime(long tookNanos, long atNanos) {
-    boolean counts(long nowNanos) {
-      return nowNanos - atNanos < COUNTS_NANOS;
+  private record Sample(long latencyNanos, long receivedNanos) {
+    boolean isInWindow(long nowNanos) {
+      return nowNanos - receivedNanos < WINDOW_NANOS;
     }
   }
 
-  /** Begins without answers. So many slow ones in a row, at least 1, will count. */
-  public PeerLatency(int inARow) {
-    this.inARow = inARow;
+  /**
+   * Creates an estimator with no samples.
+   *
+   * @param streakLength the number of consecutive slow responses required to raise the estimate; at
+   *     least 1
+   */
+  public PeerLatency(int streakLength) {
+    this.streakLength = streakLength;
   }
 
-  /** Notes an answer to what was begun at the first of these times, by {@link System#nanoTime}. */
-  public void answered(long begunNanos, long nowNanos) {
-    if (nowNanos - begunNanos >= SLOW_NANOS) {
-      answeredSlowly(begunNanos, nowNanos);
-    } else if (!row.isEmpty()) {
+  /**
+   * Records a response, given the start and end of its call on the {@link System#nanoTime} scale.
+   */
+  public void recordResponse(long startNanos, long nowNanos) {
+    if (nowNanos - startNanos >= SLOW_THRESHOLD_NANOS) {
+      recordSlowResponse(startNanos, nowNanos);
+    } else if (!streak.isEmpty()) {
       synchronized (this) {
-        row = List.of();
+        streak = List.of();
       }
     }
   }
 
-  private synchronized void answeredSlowly(long begunNanos, long nowNanos) {
-    List<AnswerTime> next = new ArrayList<>(row);
-    next.removeIf(answer -> !answer.counts(nowNanos) || answer.atNanos() - begunNanos > 0);
-    next.add(new AnswerTime(nowNanos - begunNanos, nowNanos));
-    if (next.size() == inARow) {
-      long quickestNanos = next.stream().mapToLong(AnswerTime::tookNanos).min().orElseThrow();
-      List<AnswerTime> all = new ArrayList<>(counted);
-      all.removeIf(answer -> answer.tookNanos() <= quickestNanos || !answer.counts(nowNanos));
-      all.add(new AnswerTime(quickestNanos, nowNanos));
-      counted = all;
-      next.removeFirst();
+  private synchronized void recordSlowResponse(long startNanos, long nowNanos) {
+    List<Sample> newStreak = new ArrayList<>(streak);
+    newStreak.removeIf(
+        sample -> !sample.isInWindow(nowNanos) || sample.receivedNanos() - startNanos > 0);
+    newStreak.add(new Sample(nowNanos - startNanos, nowNanos));
+    if (newStreak.size() == streakLength) {
+      long minLatencyNanos = newStreak.stream().mapToLong(Sample::latencyNanos).min().orElseThrow();
+      List<Sample> newMinimums = new ArrayList<>(streakMinimums);
+      newMinimums.removeIf(
+          sample -> sample.latencyNanos() <= minLatencyNanos || !sample.isInWindow(nowNanos));
+      newMinimums.add(new Sample(minLatencyNanos, nowNanos));
+      streakMinimums = newMinimums;
+      newStreak.removeFirst();
     }
-    row = next;
+    streak = newStreak;
   }
 
-  /** Returns the longest time that all answers of a row have taken; zero if no row was slow. */
-  public Duration at(long nowNanos) {
-    for (AnswerTime answer : counted) { // the slowest is the first
-      if (answer.counts(nowNanos)) {
-        return Duration.ofNanos(answer.tookNanos());
+  /**
+   * Returns the highest latency sustained throughout a recent streak, or zero if there was no such
+   * streak.
+   */
+  public Duration estimate(long nowNanos) {
+    for (Sample sample : streakMinimums) { // Sorted by descending latency.
+      if (sample.isInWindow(nowNanos)) {
+        return Duration.ofNanos(sample.latencyNanos());
       }
     }
     return Duration.ZERO;

@@ -24,248 +24,263 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's listener for its peers. All services share its port. Thread-safe; each connection has a
- * thread, which is a virtual one unless its service {@link PeerService#isBusy}.
+ * Accepts connections from other nodes and dispatches them to services, which all share one port.
+ * Thread-safe. Each connection is served by a virtual thread, or by a platform thread if {@link
+ * PeerService#usesPlatformThreads} is true.
  *
- * <p>Always true: nobody reaches a service without the handshake and a right hello, for which there
- * are {@link PeerConnection#HELLO_LIMIT} and {@link Hello#LIMIT_BYTES}.
+ * <p>Invariant: a connection reaches a service only after the handshake and a valid hello, which
+ * are bounded by {@link PeerConnection#HANDSHAKE_TIMEOUT} and {@link Hello#MAX_BODY_BYTES}.
  */
 public final class PeerServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerServer.class);
 
   /**
-   * The most connections at once. Nodes need a few for each broker and group, and one for each
-   * client that another node has. Of these, there are 20,000 at most.
+   * Maximum number of concurrent connections. Peers need a few per broker and group, plus one for
+   * each of their clients, of which there are at most 20,000.
    */
-  private static final int MOST_CONNECTIONS = 24_000;
+  private static final int MAX_CONNECTIONS = 24_000;
 
   private static final int BACKLOG = 512;
-  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long ACCEPT_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  private final ServerSocket listening;
-  private final Thread listener = Thread.ofVirtual().name("peer-listener").unstarted(this::accept);
+  private final ServerSocket serverSocket;
+  private final Thread acceptorThread =
+      Thread.ofVirtual().name("peer-listener").unstarted(this::acceptLoop);
   private final Optional<PeerTls> tls;
   private final Map<String, PeerService> services = new ConcurrentHashMap<>();
   private final Map<String, SocketService> socketServices = new ConcurrentHashMap<>();
-  private final Set<Socket> open = ConcurrentHashMap.newKeySet();
+  private final Set<Socket> openSockets = ConcurrentHashMap.newKeySet();
 
-  /** The service of each connection that has said hello. */
-  private final Map<Socket, String> serving = new ConcurrentHashMap<>();
+  /** The service name of each connection that has sent its hello. */
+  private final Map<Socket, String> serviceBySocket = new ConcurrentHashMap<>();
 
-  private final RefusalLog refusals = new RefusalLog();
+  private final RejectionLog rejectionLog = new RejectionLog();
   private final LongAdder receivedBytes = new LongAdder();
   private final LongAdder sentBytes = new LongAdder();
 
-  private PeerServer(ServerSocket listening, Optional<PeerTls> tls) {
-    this.listening = listening;
+  private PeerServer(ServerSocket serverSocket, Optional<PeerTls> tls) {
+    this.serverSocket = serverSocket;
     this.tls = tls;
   }
 
   /**
-   * Starts to listen.
+   * Binds the port and starts accepting connections.
    *
-   * @param address port 0 stands for any free port
-   * @param tls this node's identity; empty in private networks without TLS
+   * @param address the address to bind; port 0 selects an ephemeral port
+   * @param tls this node's TLS configuration, or empty for plaintext on a private network
    */
   public static PeerServer start(InetSocketAddress address, Optional<PeerTls> tls)
       throws IOException {
-    ServerSocket listening = new ServerSocket();
+    ServerSocket serverSocket = new ServerSocket();
     try {
-      listening.setReuseAddress(true);
-      listening.bind(address, BACKLOG);
+      serverSocket.setReuseAddress(true);
+      serverSocket.bind(address, BACKLOG);
     } catch (IOException e) {
-      listening.close();
+      serverSocket.close();
       throw new IOException("cannot listen for peers on " + address + ": " + e.getMessage(), e);
     }
-    PeerServer server = new PeerServer(listening, tls);
-    server.listener.start();
+    PeerServer server = new PeerServer(serverSocket, tls);
+    server.acceptorThread.start();
     return server;
   }
 
-  /** The address on which this node listens. */
+  /** Returns the bound address. */
   public InetSocketAddress address() {
-    return (InetSocketAddress) listening.getLocalSocketAddress();
+    return (InetSocketAddress) serverSocket.getLocalSocketAddress();
   }
 
-  /** The bytes of all calls that peers have made, without those to a {@link SocketService}. */
+  /**
+   * Returns the total size of the request bodies received, excluding {@link SocketService} traffic.
+   */
   public long receivedBytes() {
     return receivedBytes.sum();
   }
 
-  /** The bytes of the answers to these calls. */
+  /**
+   * Returns the total size of the response bodies sent, excluding {@link SocketService} traffic.
+   */
   public long sentBytes() {
     return sentBytes.sum();
   }
 
-  /** Offers a service under a name that no other service has. */
-  public void serve(String name, PeerService service) {
+  /**
+   * Registers a service.
+   *
+   * @throws IllegalStateException if the name is already registered
+   */
+  public void register(String name, PeerService service) {
     if (services.putIfAbsent(name, service) != null) {
-      throw new IllegalStateException("there is a service " + name + " already");
+      throw new IllegalStateException("service " + name + " is already registered");
     }
   }
 
-  /** Offers a service that speaks a protocol of its own. */
-  public void serveSockets(String name, SocketService service) {
+  /**
+   * Registers a service that uses a custom protocol.
+   *
+   * @throws IllegalStateException if the name is already registered
+   */
+  public void registerSocketService(String name, SocketService service) {
     if (socketServices.putIfAbsent(name, service) != null) {
-      throw new IllegalStateException("there is a service " + name + " already");
+      throw new IllegalStateException("service " + name + " is already registered");
     }
   }
 
-  /** Offers a service no longer. Connections to it go on until they end. */
-  public void withdraw(String name) {
+  /** Unregisters a service. Existing connections continue to be served. */
+  public void unregister(String name) {
     services.remove(name);
     socketServices.remove(name);
   }
 
   /**
-   * Offers a service no longer, and ends all connections to it. A request that arrives at this
-   * moment may still be handled, but nobody gets its answer.
+   * Unregisters a service and closes its connections. A concurrent request may still be handled,
+   * but its response is not delivered.
    */
-  public void end(String name) {
-    withdraw(name);
-    serving.forEach(
-        (plain, service) -> {
+  public void unregisterAndDisconnect(String name) {
+    unregister(name);
+    serviceBySocket.forEach(
+        (rawSocket, service) -> {
           if (service.equals(name)) {
-            Sockets.close(plain);
+            Sockets.closeQuietly(rawSocket);
           }
         });
   }
 
-  private void accept() {
-    while (!listening.isClosed()) {
+  private void acceptLoop() {
+    while (!serverSocket.isClosed()) {
       try {
-        Socket plain = listening.accept();
-        if (open.size() < MOST_CONNECTIONS) {
-          open.add(plain);
-          Thread.ofVirtual().name("peer").start(() -> serve(plain));
+        Socket rawSocket = serverSocket.accept();
+        if (openSockets.size() < MAX_CONNECTIONS) {
+          openSockets.add(rawSocket);
+          Thread.ofVirtual().name("peer").start(() -> handleConnection(rawSocket));
         } else {
-          refusals.add(plain, new IOException("there are too many connections"));
-          Sockets.close(plain);
+          rejectionLog.maybeWarn(rawSocket, new IOException("too many connections"));
+          Sockets.closeQuietly(rawSocket);
         }
       } catch (IOException e) {
-        if (!listening.isClosed()) {
-          LOG.error("no connection of a peer can be accepted, again: {}", e.toString());
-          LockSupport.parkNanos(PAUSE_NANOS);
+        if (!serverSocket.isClosed()) {
+          LOG.error("failed to accept peer connection, retrying: error={}", e.toString());
+          LockSupport.parkNanos(ACCEPT_BACKOFF_NANOS);
         }
       }
     }
   }
 
-  private void serve(Socket plain) {
+  private void handleConnection(Socket rawSocket) {
     try {
-      if (listening.isClosed()) {
+      if (serverSocket.isClosed()) {
         return;
       }
-      Sockets.prepare(plain);
-      greet(plain);
+      Sockets.configure(rawSocket);
+      handshakeAndServe(rawSocket);
     } catch (EOFException | SocketException e) {
-      LOG.debug("peer is gone: from={}", plain.getRemoteSocketAddress(), e);
+      LOG.debug("peer disconnected: from={}", rawSocket.getRemoteSocketAddress(), e);
     } catch (IOException e) {
-      refusals.add(plain, e);
+      rejectionLog.maybeWarn(rawSocket, e);
     } catch (RuntimeException | Error e) {
-      LOG.error("connection of a peer failed: from={}", plain.getRemoteSocketAddress(), e);
+      LOG.error("peer connection failed: from={}", rawSocket.getRemoteSocketAddress(), e);
     } finally {
-      Sockets.close(plain);
-      open.remove(plain);
-      serving.remove(plain);
+      Sockets.closeQuietly(rawSocket);
+      openSockets.remove(rawSocket);
+      serviceBySocket.remove(rawSocket);
     }
   }
 
-  private void greet(Socket plain) throws IOException {
+  private void handshakeAndServe(Socket rawSocket) throws IOException {
     DataInputStream in;
     OutputStream out;
     Socket socket;
-    @Nullable SocketService ofSockets;
+    @Nullable SocketService socketService;
     @Nullable PeerService service = null;
-    try (Deadline _ = Deadline.start(plain, PeerConnection.HELLO_LIMIT)) {
-      socket = tls.isEmpty() ? plain : tls.get().accepted(plain);
+    try (Deadline _ = Deadline.start(rawSocket, PeerConnection.HANDSHAKE_TIMEOUT)) {
+      socket = tls.isEmpty() ? rawSocket : tls.get().handshakeAsServer(rawSocket);
       in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
       out = socket.getOutputStream();
-      Hello hello = Hello.of(Frame.read(in, Hello.LIMIT_BYTES));
+      Hello hello = Hello.parse(Frame.read(in, Hello.MAX_BODY_BYTES));
       try {
-        int protocol = hello.common();
-        serving.put(plain, hello.service()); // before the look, so that end() finds it
-        ofSockets = socketServices.get(hello.service());
-        service = ofSockets == null ? service(hello.service()) : null;
-        Hello.answer(protocol).write(out);
+        int version = hello.negotiateVersion();
+        // Before the lookup, so that a concurrent disconnect finds the socket.
+        serviceBySocket.put(rawSocket, hello.service());
+        socketService = socketServices.get(hello.service());
+        service = socketService == null ? requireService(hello.service()) : null;
+        Hello.response(version).write(out);
       } catch (IOException e) {
-        Frame.refusal(String.valueOf(e.getMessage())).write(out);
+        Frame.error(String.valueOf(e.getMessage())).write(out);
         return;
       }
     }
     if (service == null) {
-      Objects.requireNonNull(ofSockets).serve(socket);
-    } else if (service.isBusy()) {
-      answerOnOwnThread(service, in, out);
+      Objects.requireNonNull(socketService).serve(socket);
+    } else if (service.usesPlatformThreads()) {
+      serveOnPlatformThread(service, in, out);
     } else {
-      answerAll(service, in, out);
+      serveRequests(service, in, out);
     }
   }
 
-  private void answerOnOwnThread(PeerService service, DataInputStream in, OutputStream out)
+  private void serveOnPlatformThread(PeerService service, DataInputStream in, OutputStream out)
       throws IOException {
-    FutureTask<Void> answering =
+    FutureTask<Void> task =
         new FutureTask<>(
             () -> {
-              answerAll(service, in, out);
+              serveRequests(service, in, out);
               return null;
             });
-    Thread.ofPlatform().daemon().name("busy-peer").start(answering);
+    Thread.ofPlatform().daemon().name("busy-peer").start(task);
     try {
-      answering.get();
+      task.get();
     } catch (ExecutionException e) {
-      if (e.getCause() instanceof IOException ended) {
-        throw ended;
+      if (e.getCause() instanceof IOException cause) {
+        throw cause;
       }
-      throw new IllegalStateException("answering failed", e.getCause());
+      throw new IllegalStateException("request handling failed", e.getCause());
     } catch (InterruptedException e) {
       throw new IOException("interrupted", e);
     }
   }
 
-  /** Answers one request after the other, until the connection ends. */
-  private void answerAll(PeerService service, DataInputStream in, OutputStream out)
+  /** Handles requests sequentially until the connection closes. */
+  private void serveRequests(PeerService service, DataInputStream in, OutputStream out)
       throws IOException {
-    try (PeerService.Answers answers = service.connected()) {
+    try (PeerService.ConnectionHandler handler = service.newHandler()) {
       while (true) {
-        Frame request = Frame.read(in, service.longestRequestBytes());
+        Frame request = Frame.read(in, service.maxRequestBytes());
         receivedBytes.add(request.bodyBytes());
-        Frame answer = answer(answers, request);
-        sentBytes.add(answer.bodyBytes());
-        answer.write(out);
+        Frame response = handleRequest(handler, request);
+        sentBytes.add(response.bodyBytes());
+        response.write(out);
       }
     }
   }
 
-  private PeerService service(String name) throws IOException {
+  private PeerService requireService(String name) throws IOException {
     PeerService service = services.get(name);
     if (service == null) {
-      throw new IOException("there is no " + name + " here");
+      throw new IOException("service " + name + " is not available on this node");
     }
     return service;
   }
 
-  private static Frame answer(PeerService.Answers answers, Frame request) {
+  private static Frame handleRequest(PeerService.ConnectionHandler handler, Frame request) {
     try {
-      return answers.answer(request);
+      return handler.handle(request);
     } catch (IOException e) {
-      return Frame.refusal(String.valueOf(e.getMessage()));
+      return Frame.error(String.valueOf(e.getMessage()));
     } catch (RuntimeException e) {
-      LOG.error("call of a peer failed: kind={}", request.kind(), e);
-      return Frame.refusal("the call failed: " + e);
+      LOG.error("failed to handle peer request: kind={}", request.kind(), e);
+      return Frame.error("the call failed: " + e);
     }
   }
 
   /**
-   * Ends all connections, and frees the port. Does not wait for calls that are being answered. A
-   * request that arrives at this moment may still be handled, but nobody gets its answer.
+   * Closes all connections and releases the port, without waiting for calls in progress. A
+   * concurrent request may still be handled, but its response is not delivered.
    */
   @Override
   public void close() throws IOException {
-    listening.close();
-    open.forEach(Sockets::close);
+    serverSocket.close();
+    openSockets.forEach(Sockets::closeQuietly);
     try {
-      listener.join(); // the port is taken for as long as a thread is accepting on it
+      acceptorThread.join(); // The port stays bound while a thread is blocked in accept().
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -2,32 +2,33 @@ package io.ottla.replication.rpc;
 
 import java.io.IOException;
 
-/** A service that a node offers to the others, under a name. Thread-safe. */
+/** A named RPC service that a node exposes to its peers. Thread-safe. */
 public interface PeerService {
-  /** The longest body of a request, in bytes. Longer ones end their connection. */
-  int longestRequestBytes();
+  /** Returns the maximum size of a request body. A larger request closes its connection. */
+  int maxRequestBytes();
 
   /**
-   * Returns whether each connection gets a thread of the operating system. It answers sooner and
-   * with fewer thread switches than a virtual one. So this is for few connections with many calls.
+   * Returns whether each connection is served by a platform thread, which has lower latency and
+   * fewer context switches than a virtual thread. Intended for services with few connections and
+   * many calls.
    */
-  default boolean isBusy() {
+  default boolean usesPlatformThreads() {
     return false;
   }
 
-  /** Returns the object that answers the requests of a new connection. */
-  Answers connected();
+  /** Creates the handler for a new connection. */
+  ConnectionHandler newHandler();
 
-  /** Answers the requests of one connection, one after the other. One thread at a time. */
-  interface Answers extends AutoCloseable {
+  /** Handles the requests of one connection sequentially. Need not be thread-safe. */
+  interface ConnectionHandler extends AutoCloseable {
     /**
-     * Returns the answer. May block: only this connection waits.
+     * Handles a request and returns the response. May block, which delays only this connection.
      *
-     * @throws IOException if there is no answer; the caller is told the message
+     * @throws IOException to send an error response with the exception's message
      */
-    Frame answer(Frame request) throws IOException;
+    Frame handle(Frame request) throws IOException;
 
-    /** Called when the connection has ended. */
+    /** Called when the connection has closed. */
     @Override
     default void close() {}
   }

@@ -23,25 +23,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Mutual TLS between nodes. Both ends must show a certificate of the deployment's authority. The
- * certificate of a node that is called must also name its address. Only TLS 1.3 is spoken.
- * Thread-safe.
+ * Mutual TLS between nodes. Both sides must present a certificate issued by the deployment's CA,
+ * and the server's certificate must also match its address. Only TLS 1.3 is enabled. Thread-safe.
  *
- * <p>If the files have changed, the next connection gets the new certificate. The files are looked
- * at no more than once a second. If the new files are not right, the old certificate stays.
+ * <p>Modified files are reloaded and apply to new connections. They are checked at most once per
+ * second. If the new files are invalid, the previous certificate remains in use.
  */
 public final class PeerTls {
   private static final Logger LOG = LoggerFactory.getLogger(PeerTls.class);
-  private static final long LOOK_EVERY_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long RELOAD_CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final String[] PROTOCOLS = {"TLSv1.3"};
   private static final char[] NO_PASSWORD = new char[0];
 
   private final PeerFiles files;
-  private final AtomicLong lookedNanos = new AtomicLong(System.nanoTime());
+  private final AtomicLong lastCheckNanos = new AtomicLong(System.nanoTime());
   private volatile LoadedFiles loaded;
 
-  /** The files' content, with the times at which the files had changed. */
-  private record LoadedFiles(CertifiedKey own, SSLContext context, List<FileTime> changedAt) {}
+  /** The parsed files and their modification times. */
+  private record LoadedFiles(
+      CertifiedKey certifiedKey, SSLContext context, List<FileTime> modifiedTimes) {}
 
   private PeerTls(PeerFiles files, LoadedFiles loaded) {
     this.files = files;
@@ -49,40 +49,45 @@ public final class PeerTls {
   }
 
   /**
-   * Reads the files.
+   * Loads the certificates and private key.
    *
-   * @throws IOException if a file is missing or is not right; the message says which and why
+   * @throws IOException if a file is missing or invalid; the message identifies the file and the
+   *     problem
    */
   public static PeerTls open(PeerFiles files) throws IOException {
-    LoadedFiles first = load(files, null);
-    if (first.own().expiresAt().isBefore(Instant.now())) {
-      LOG.warn("the certificate among peers has expired: until={}", first.own().expiresAt());
+    LoadedFiles initial = load(files, null);
+    if (initial.certifiedKey().expiresAt().isBefore(Instant.now())) {
+      LOG.warn("peer certificate has expired: expiredAt={}", initial.certifiedKey().expiresAt());
     }
-    return new PeerTls(files, first);
+    return new PeerTls(files, initial);
   }
 
-  private static LoadedFiles load(PeerFiles files, @Nullable CertifiedKey present)
+  private static LoadedFiles load(PeerFiles files, @Nullable CertifiedKey currentKey)
       throws IOException {
-    List<FileTime> changedAt = files.changedAt();
-    CertifiedKey own = CertifiedKey.read(files.certificate(), files.key());
-    own.checkCanReplace(present, Instant.now());
+    List<FileTime> modifiedTimes = files.lastModifiedTimes();
+    CertifiedKey certifiedKey = CertifiedKey.read(files.certificate(), files.key());
+    certifiedKey.checkCanReplace(currentKey, Instant.now());
     try {
-      KeyStore keys = emptyStore();
-      keys.setKeyEntry(
-          "node", own.key(), NO_PASSWORD, own.certificates().toArray(new X509Certificate[0]));
-      KeyManagerFactory identity =
+      KeyStore keyStore = emptyStore();
+      keyStore.setKeyEntry(
+          "node",
+          certifiedKey.key(),
+          NO_PASSWORD,
+          certifiedKey.certificates().toArray(new X509Certificate[0]));
+      KeyManagerFactory keyManagerFactory =
           KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-      identity.init(keys, NO_PASSWORD);
-      KeyStore authorities = emptyStore();
+      keyManagerFactory.init(keyStore, NO_PASSWORD);
+      KeyStore trustStore = emptyStore();
       for (X509Certificate authority : Pem.readCertificates(files.authorities())) {
-        authorities.setCertificateEntry("authority-" + authorities.size(), authority);
+        trustStore.setCertificateEntry("authority-" + trustStore.size(), authority);
       }
-      TrustManagerFactory trust =
+      TrustManagerFactory trustManagerFactory =
           TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-      trust.init(authorities);
+      trustManagerFactory.init(trustStore);
       SSLContext context = SSLContext.getInstance("TLS");
-      context.init(identity.getKeyManagers(), trust.getTrustManagers(), null);
-      return new LoadedFiles(own, context, changedAt);
+      context.init(
+          keyManagerFactory.getKeyManagers(), trustManagerFactory.getTrustManagers(), null);
+      return new LoadedFiles(certifiedKey, context, modifiedTimes);
     } catch (GeneralSecurityException e) {
       throw new IOException("the node's certificates cannot be used: " + e.getMessage(), e);
     }
@@ -94,36 +99,43 @@ public final class PeerTls {
     return store;
   }
 
-  /** Returns the end of the time in which the certificate of the next connection counts. */
-  public Instant until() {
-    return current().own().expiresAt();
+  /** Returns the expiry time of the certificate used for new connections. */
+  public Instant expiresAt() {
+    return current().certifiedKey().expiresAt();
   }
 
   private SSLContext context() {
     return current().context();
   }
 
-  /** Returns what is used now. The one caller that finds a second gone by looks at the files. */
+  /**
+   * Returns the current TLS material. Once per check interval, one caller reloads the files if they
+   * have changed.
+   */
   private LoadedFiles current() {
-    long looked = lookedNanos.get();
+    long lastCheck = lastCheckNanos.get();
     long now = System.nanoTime();
-    if (now - looked >= LOOK_EVERY_NANOS && lookedNanos.compareAndSet(looked, now)) {
+    if (now - lastCheck >= RELOAD_CHECK_INTERVAL_NANOS
+        && lastCheckNanos.compareAndSet(lastCheck, now)) {
       try {
-        if (!files.changedAt().equals(loaded.changedAt())) {
-          loaded = load(files, loaded.own());
-          LOG.info("certificate among peers read again: file={}", files.certificate());
+        if (!files.lastModifiedTimes().equals(loaded.modifiedTimes())) {
+          loaded = load(files, loaded.certifiedKey());
+          LOG.info("reloaded peer certificate: file={}", files.certificate());
         }
       } catch (IOException e) {
-        LOG.error("new certificate among peers not used, the old one remains: {}", e.toString());
+        LOG.error(
+            "failed to reload peer certificate, still using the previous one: error={}",
+            e.toString());
       }
     }
     return loaded;
   }
 
-  /** Puts TLS on a connection that this node has opened to a host. */
-  SSLSocket connected(Socket plain, String host) throws IOException {
+  /** Performs the TLS handshake on an outbound connection and verifies the host name. */
+  SSLSocket handshakeAsClient(Socket rawSocket, String host) throws IOException {
     SSLSocket socket =
-        (SSLSocket) context().getSocketFactory().createSocket(plain, host, plain.getPort(), true);
+        (SSLSocket)
+            context().getSocketFactory().createSocket(rawSocket, host, rawSocket.getPort(), true);
     SSLParameters parameters = socket.getSSLParameters();
     parameters.setProtocols(PROTOCOLS);
     parameters.setEndpointIdentificationAlgorithm("HTTPS");
@@ -132,11 +144,11 @@ public final class PeerTls {
     return socket;
   }
 
-  /** Puts TLS on a connection that this node has accepted. */
-  SSLSocket accepted(Socket plain) throws IOException {
-    @Nullable InputStream nothingRead = null;
+  /** Performs the TLS handshake on an inbound connection and requires a client certificate. */
+  SSLSocket handshakeAsServer(Socket rawSocket) throws IOException {
+    @Nullable InputStream noConsumedBytes = null;
     SSLSocket socket =
-        (SSLSocket) context().getSocketFactory().createSocket(plain, nothingRead, true);
+        (SSLSocket) context().getSocketFactory().createSocket(rawSocket, noConsumedBytes, true);
     SSLParameters parameters = socket.getSSLParameters();
     parameters.setProtocols(PROTOCOLS);
     parameters.setNeedClientAuth(true);

@@ -4,15 +4,15 @@ import java.io.IOException;
 import java.net.Socket;
 
 /**
- * A service that speaks a protocol of its own on its connections. The caller speaks first.
- * Thread-safe.
+ * A service that uses a custom protocol on its connections instead of frames. The client must send
+ * first. Thread-safe.
  */
 @FunctionalInterface
 public interface SocketService {
   /**
-   * Serves one connection until it ends. The caller closes the socket afterwards.
+   * Serves a connection until it ends. The server closes the socket afterwards.
    *
-   * @param socket a connection whose caller is known to be a node of this deployment
+   * @param socket a connection from a node of this deployment that has completed the handshake
    */
   void serve(Socket socket) throws IOException;
 }

@@ -7,10 +7,10 @@ import java.net.StandardSocketOptions;
 import java.util.Map;
 import jdk.net.ExtendedSocketOptions;
 
-/** The options of sockets between nodes. Stateless. */
+/** Configures and closes the sockets between nodes. Stateless. */
 final class Sockets {
-  /** A peer that is gone without a word is noticed after about twenty seconds. */
-  private static final Map<SocketOption<Integer>, Integer> SIGNS_OF_LIFE =
+  /** TCP keepalive settings that detect a dead peer in about twenty seconds. */
+  private static final Map<SocketOption<Integer>, Integer> KEEPALIVE_OPTIONS =
       Map.of(
           ExtendedSocketOptions.TCP_KEEPIDLE, 10,
           ExtendedSocketOptions.TCP_KEEPINTERVAL, 3,
@@ -18,21 +18,21 @@ final class Sockets {
 
   private Sockets() {}
 
-  static void prepare(Socket plain) throws IOException {
-    plain.setTcpNoDelay(true);
-    plain.setOption(StandardSocketOptions.SO_KEEPALIVE, true);
-    for (Map.Entry<SocketOption<Integer>, Integer> each : SIGNS_OF_LIFE.entrySet()) {
-      if (plain.supportedOptions().contains(each.getKey())) {
-        plain.setOption(each.getKey(), each.getValue());
+  static void configure(Socket socket) throws IOException {
+    socket.setTcpNoDelay(true);
+    socket.setOption(StandardSocketOptions.SO_KEEPALIVE, true);
+    for (Map.Entry<SocketOption<Integer>, Integer> option : KEEPALIVE_OPTIONS.entrySet()) {
+      if (socket.supportedOptions().contains(option.getKey())) {
+        socket.setOption(option.getKey(), option.getValue());
       }
     }
   }
 
-  static void close(Socket plain) {
+  static void closeQuietly(Socket socket) {
     try {
-      plain.close();
+      socket.close();
     } catch (IOException e) {
-      // It is closed all the same.
+      // The socket is closed regardless.
     }
   }
 }

@@ -6,51 +6,52 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The gate through which entries from other machines enter one replica's journal. Thread-safe.
+ * Serializes appends from remote leaders to one replica's journal. Thread-safe.
  *
- * <p>Always true: a request with entries is handed to the engine only after the one before it was
- * forced or has failed, whatever became of that one's connection.
+ * <p>Invariant: a request with entries is passed to Ratis only after the previous one has been
+ * fsynced or has failed, even if the previous request's connection has closed.
  *
- * <p>Without the gate, an ack could be wrong. A leader that gets no reply sends the same entries
- * again. The engine then finds them in the journal and acks them at once, although the first
- * request still waits for the disk. The leader would count a majority that a power cut undoes.
+ * <p>This prevents premature acks. A leader that gets no reply resends the same entries. Ratis
+ * would find them in the journal and ack them immediately, although the first request is still
+ * waiting for its fsync. The leader would then commit entries that a power failure could remove
+ * from the majority.
  *
- * <p>At most one request waits at the gate. Each later request takes the place of the one that
- * waits, since a leader waits only for the reply to its latest. So a disk that hangs gathers no
- * requests in memory.
+ * <p>At most one request waits. A newer request supersedes the waiting one, since a leader only
+ * awaits the reply to its latest request. Requests therefore do not accumulate in memory while a
+ * disk is hung.
  */
 final class AppendGate {
-  /** The reply to the request that is being appended; null if there is none. Guarded by this. */
-  private @Nullable CompletableFuture<AppendEntriesReplyProto> inside;
+  /** The reply future of the append in progress, or null if there is none. Guarded by this. */
+  private @Nullable CompletableFuture<AppendEntriesReplyProto> inFlight;
 
-  /** The number of requests that came to the gate. Guarded by this. */
-  private long came;
+  /** Sequence number of the most recent request. Guarded by this. */
+  private long lastTicket;
 
   private boolean closed;
 
-  /** Hands a request to the engine. */
+  /** Submits an append request to Ratis. */
   @FunctionalInterface
-  interface EngineAppend {
-    CompletableFuture<AppendEntriesReplyProto> begin() throws IOException;
+  interface RatisAppend {
+    CompletableFuture<AppendEntriesReplyProto> start() throws IOException;
   }
 
   /**
-   * Appends when it is this request's turn, and waits until its entries are forced.
+   * Waits for the previous append, runs this one, and blocks until its entries are fsynced.
    *
-   * @throws IOException if the request was not appended, or if the replica was closed
+   * @throws IOException if the request failed or was superseded, or the replica was closed
    */
-  AppendEntriesReplyProto pass(EngineAppend append) throws IOException {
+  AppendEntriesReplyProto execute(RatisAppend append) throws IOException {
     CompletableFuture<AppendEntriesReplyProto> reply = new CompletableFuture<>();
     enter(reply);
     try {
       var _ =
           append
-              .begin()
+              .start()
               .whenComplete(
-                  (found, failure) -> {
+                  (result, failure) -> {
                     leave();
                     if (failure == null) {
-                      reply.complete(found);
+                      reply.complete(result);
                     } else {
                       reply.completeExceptionally(failure);
                     }
@@ -62,11 +63,11 @@ final class AppendGate {
     return Replies.await(reply);
   }
 
-  private synchronized void enter(CompletableFuture<AppendEntriesReplyProto> request)
+  private synchronized void enter(CompletableFuture<AppendEntriesReplyProto> reply)
       throws IOException {
-    long number = ++came;
+    long ticket = ++lastTicket;
     notifyAll();
-    while (inside != null && number == came && !closed) {
+    while (inFlight != null && ticket == lastTicket && !closed) {
       try {
         wait();
       } catch (InterruptedException e) {
@@ -75,32 +76,32 @@ final class AppendGate {
       }
     }
     if (closed) {
-      throw new IOException("the replica takes part no more");
+      throw new IOException("the replica is no longer running");
     }
-    if (number != came) {
-      throw new IOException("not appended: a later request took its place");
+    if (ticket != lastTicket) {
+      throw new IOException("not appended: superseded by a later request");
     }
-    inside = request;
+    inFlight = reply;
   }
 
   private synchronized void leave() {
-    inside = null;
+    inFlight = null;
     notifyAll();
   }
 
   /**
-   * Lets nothing in any more. Ratis may never answer what its closed journal still had to force, so
-   * nobody waits for that any longer.
+   * Rejects further requests and fails the one in progress, because Ratis may never complete an
+   * append that was awaiting an fsync when the journal closed.
    */
   void close() {
-    CompletableFuture<AppendEntriesReplyProto> left;
+    CompletableFuture<AppendEntriesReplyProto> pending;
     synchronized (this) {
       closed = true;
-      left = inside;
+      pending = inFlight;
       notifyAll();
     }
-    if (left != null) {
-      left.completeExceptionally(new IOException("the replica was closed"));
+    if (pending != null) {
+      pending.completeExceptionally(new IOException("the replica was closed"));
     }
   }
 }

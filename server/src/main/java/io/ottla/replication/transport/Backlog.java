@@ -10,7 +10,7 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.jspecify.annotations.Nullable;
 
-/** The entries of a leader's journal that a follower still needs. Thread-safe. */
+/** Reads the entries that a follower still needs from the leader's journal. Thread-safe. */
 final class Backlog {
   private final LogAppender appender;
 
@@ -19,37 +19,40 @@ final class Backlog {
   }
 
   /**
-   * Returns whether the leader cannot send this entry any more, or cannot say which entry comes
-   * before it.
+   * Returns whether the given entry, or the term and index of its predecessor, is no longer
+   * available.
    */
-  boolean isPurged(long next) {
-    return isPurged(next, appender.getPrevious(next));
+  boolean isPurged(long nextIndex) {
+    return isPurged(nextIndex, appender.getPrevious(nextIndex));
   }
 
-  boolean isPurged(long next, @Nullable TermIndex previous) {
-    return next < appender.getRaftLog().getStartIndex()
-        || (previous == null && next > RaftLog.LEAST_VALID_LOG_INDEX);
+  boolean isPurged(long nextIndex, @Nullable TermIndex previous) {
+    return nextIndex < appender.getRaftLog().getStartIndex()
+        || (previous == null && nextIndex > RaftLog.LEAST_VALID_LOG_INDEX);
   }
 
-  /** Returns the index of the entry before those of a request; -1 if the request names none. */
+  /**
+   * Returns the index of the entry that precedes a request's entries, or -1 if the request has no
+   * previous entry.
+   */
   static long previousIndex(AppendEntriesRequestProto request) {
     return request.hasPreviousLog()
         ? request.getPreviousLog().getIndex()
         : RaftLog.INVALID_LOG_INDEX;
   }
 
-  /** Returns the entries for one request, the first of them at this index. */
-  List<LogEntryProto> from(long next) throws RaftLogIOException {
+  /** Returns as many entries as fit in one request, starting at the given index. */
+  List<LogEntryProto> readBatch(long nextIndex) throws RaftLogIOException {
     RaftLog journal = appender.getRaftLog();
     List<LogEntryProto> entries = new ArrayList<>(2);
     long sizeBytes = 0;
-    for (long index = next; index < journal.getNextIndex(); index++) {
+    for (long index = nextIndex; index < journal.getNextIndex(); index++) {
       LogEntryProto entry = journal.get(index);
       if (entry == null) {
         break;
       }
       sizeBytes += entry.getSerializedSize();
-      if (!entries.isEmpty() && sizeBytes > RaftSettings.ENTRY_LIMIT_BYTES) {
+      if (!entries.isEmpty() && sizeBytes > RaftSettings.MAX_ENTRY_BYTES) {
         break;
       }
       entries.add(entry);

@@ -2,66 +2,73 @@ package io.ottla.replication.transport;
 
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaStatus;
-import io.ottla.replication.transport.ReplicaSource.Needed;
+import io.ottla.replication.transport.ReplicaSource.Requirement;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /**
- * The link through which the other brokers of a cluster reach one broker. Thread-safe.
+ * The interface through which the brokers of a cluster call one another. Thread-safe.
  *
- * <p>For a broker in this process, a call is a method call. A broker on another machine has a link
- * of another kind.
+ * <p>A link to a broker in this process uses direct method calls. A link to a broker on another
+ * node uses RPC.
  */
 public interface BrokerLink {
   int brokerId();
 
-  /** Returns whether the broker is on another machine. */
-  default boolean isDistant() {
+  /** Returns whether the broker is on another node. */
+  default boolean isRemote() {
     return false;
   }
 
-  /** The time that the broker's slow answers have taken lately; zero while it answers quickly. */
-  default Duration answerTime() {
+  /** Returns the broker's recent sustained response latency, or zero if it responds quickly. */
+  default Duration responseLatency() {
     return Duration.ZERO;
   }
 
   /**
-   * Returns whether the broker is about to end in good order. Nobody may hand it a leadership then.
+   * Returns whether the broker is shutting down gracefully, in which case leadership must not be
+   * transferred to it.
    */
   boolean isStopping();
 
-  /** The current status of the broker's replica of a group. */
+  /**
+   * Returns the status of the broker's replica of a group, or {@link ReplicaStatus#ABSENT} if it is
+   * not running or unreachable.
+   */
   ReplicaStatus status(int group);
 
   /**
-   * Pins a checkpoint from which another broker's replica may be rebuilt. Returns empty while no
-   * checkpoint has what is needed.
+   * Pins a checkpoint from which another broker's replica can be rebuilt. May block while the
+   * checkpoint is taken.
+   *
+   * @return a source that the caller must close, or empty if no checkpoint satisfies the
+   *     requirement
    */
-  Optional<ReplicaSource> source(int group, Needed needed) throws IOException;
+  Optional<ReplicaSource> openSource(int group, Requirement requirement) throws IOException;
 
   /**
-   * Makes the broker rebuild its replica, because the leader has purged the entry that the replica
-   * needs next. The replica votes until the copy is complete.
+   * Requests a rebuild of the broker's replica because the leader has purged the next entry it
+   * needs. The replica continues to vote until the copy is complete.
    */
   void rebuildLagging(int group);
 
   /**
-   * Makes the broker take its replica out at once and rebuild it, if the replica has lost an entry
-   * that it acked. If the replica has the entry, nothing happens, since this call may come late.
+   * Stops and rebuilds the broker's replica if it is missing the given entry, which it acked. Does
+   * nothing if the replica has the entry, since the request may be stale.
    */
-  void rebuildLost(int group, TermIndex acked);
+  void rebuildIfMissing(int group, TermIndex acked);
 
   /**
-   * Makes the latest vote of the broker's replica durable before it returns. Called only in the
-   * broker's own process.
+   * Blocks until the latest vote of the broker's replica is durable. Supported only for local
+   * brokers.
    */
-  void forceVote(GroupSpec spec) throws IOException;
+  void syncVote(GroupSpec spec) throws IOException;
 
   /**
-   * Tells the broker that its replica has voted, so that the vote is noted soon. Called only in the
-   * broker's own process.
+   * Notifies the broker that its replica has voted, so that the ack watermark is updated promptly.
+   * Supported only for local brokers.
    */
-  void voted(GroupSpec spec);
+  void onVoted(GroupSpec spec);
 }

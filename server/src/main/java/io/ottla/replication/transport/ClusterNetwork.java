@@ -28,27 +28,28 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The brokers of one cluster, as this process knows them. Its own brokers join and leave. Those on
- * other machines are made known by {@link #connect}. The brokers find each other here, and users
- * find a group's leader. The network outlives its brokers. Thread-safe.
+ * This process's registry of the brokers and groups of one cluster. Brokers use it to reach each
+ * other, and callers use it to find a group's leader. Local brokers join and leave, and remote
+ * brokers are registered with {@link #connect}. The network outlives its brokers. Thread-safe.
  *
- * <p>A broker that has not joined does not exist for the others. Two clusters in one JVM never
- * meet.
+ * <p>A broker is unreachable until it has joined. Clusters in the same JVM are isolated from each
+ * other.
  */
 public final class ClusterNetwork {
   private final UUID clusterId;
-  private final IdleTracker activity;
+  private final IdleTracker idleTracker;
   private final Map<Integer, GroupSpec> specs = new ConcurrentSkipListMap<>();
   private final Map<Integer, LocalReplicationGroup> groups = new ConcurrentHashMap<>();
-  private final ConcurrentMap<RaftPeerId, LinkRpc> rpcs = new ConcurrentHashMap<>();
-  private final ConcurrentMap<RaftPeerId, TransportEnd> distant = new ConcurrentHashMap<>();
+  private final ConcurrentMap<RaftPeerId, LinkRpc> localEndpoints = new ConcurrentHashMap<>();
+  private final ConcurrentMap<RaftPeerId, TransportEndpoint> remoteEndpoints =
+      new ConcurrentHashMap<>();
   private final ConcurrentMap<Integer, BrokerLink> brokers = new ConcurrentHashMap<>();
-  private final VoteGuard votes = new VoteGuard();
+  private final VoteGuard voteGuard = new VoteGuard();
 
-  /** Whether leaders stay where they are elected. */
-  private volatile boolean keepsLeaders;
+  /** If true, leadership is not moved back to the preferred brokers. */
+  private volatile boolean leaderBalancingDisabled;
 
-  /** Creates a network whose brokers never sleep. */
+  /** Creates a network that is never considered idle. */
   public ClusterNetwork(UUID clusterId, List<GroupSpec> specs) {
     this(clusterId, specs, IdleTracker.ALWAYS_ACTIVE);
   }
@@ -56,26 +57,33 @@ public final class ClusterNetwork {
   /**
    * Creates a network.
    *
-   * @param activity must be {@link IdleTracker#ALWAYS_ACTIVE} if a broker is on another machine
+   * @param idleTracker must be {@link IdleTracker#ALWAYS_ACTIVE} if any broker is remote
    */
-  public ClusterNetwork(UUID clusterId, List<GroupSpec> specs, IdleTracker activity) {
-    this.activity = activity;
+  public ClusterNetwork(UUID clusterId, List<GroupSpec> specs, IdleTracker idleTracker) {
+    this.idleTracker = idleTracker;
     this.clusterId = clusterId;
     specs.forEach(this::add);
   }
 
-  /** Adds a group. None of its members may have started yet. */
+  /**
+   * Adds a group. Must be called before any of its members starts.
+   *
+   * @throws IllegalArgumentException if the group number is already in use
+   */
   public void add(GroupSpec spec) {
-    if (groups.putIfAbsent(spec.number(), new LocalReplicationGroup(spec.number(), activity))
+    if (groups.putIfAbsent(spec.number(), new LocalReplicationGroup(spec.number(), idleTracker))
         != null) {
-      throw new IllegalArgumentException("two groups have the number " + spec.number());
+      throw new IllegalArgumentException("duplicate group number " + spec.number());
     }
     specs.put(spec.number(), spec);
   }
 
-  /** Notes entries, elections, and replicas that come or go. The brokers sleep while it is idle. */
-  public IdleTracker activity() {
-    return activity;
+  /**
+   * Returns the tracker of cluster activity: entries, elections, and replicas starting or stopping.
+   * The brokers' periodic tasks sleep while the cluster is idle.
+   */
+  public IdleTracker idleTracker() {
+    return idleTracker;
   }
 
   public UUID clusterId() {
@@ -83,65 +91,73 @@ public final class ClusterNetwork {
   }
 
   /**
-   * Announces that these brokers are about to be started side by side. No vote counts until each
-   * broker has judged its files. For each broker, {@link #startEnded} must follow, even if its
-   * start fails.
+   * Declares that the given brokers are about to start in parallel. Votes are blocked until all of
+   * them have validated their files. {@link #onStartupFinished} must be called for each broker,
+   * even if its startup fails.
    */
-  public void expectStarts(Collection<Integer> brokerIds) {
-    votes.expect(brokerIds);
+  public void expectStartups(Collection<Integer> brokerIds) {
+    voteGuard.onBrokersStarting(brokerIds);
   }
 
-  /** Announces that the broker has started, or that its start has failed. */
-  public void startEnded(int brokerId) {
-    votes.startEnded(brokerId);
+  /** Records that a broker's startup has succeeded or failed. */
+  public void onStartupFinished(int brokerId) {
+    voteGuard.onStartupFinished(brokerId);
   }
 
   /**
-   * Announces that the whole cluster ends, one broker after the other. From now on, no group elects
-   * a leader. Entries of a new leader could be missing on the brokers that have already ended.
+   * Disables elections because the cluster is shutting down one broker at a time. A new leader's
+   * entries could be missing on the brokers that have already stopped.
    */
-  public void end() {
-    votes.end();
+  public void beginShutdown() {
+    voteGuard.shutDown();
   }
 
-  public VoteGuard votes() {
-    return votes;
+  public VoteGuard voteGuard() {
+    return voteGuard;
   }
 
-  /** Lets each group keep its leader, whichever broker it prefers. */
-  public void keepLeaders() {
-    keepsLeaders = true;
+  /** Stops moving leadership to the preferred brokers. */
+  public void disableLeaderBalancing() {
+    leaderBalancingDisabled = true;
   }
 
-  /** Returns the broker that should lead a group now; 0 if it may keep its leader. */
+  /** Returns the id of a group's preferred leader, or 0 if leader balancing is disabled. */
   public int preferredBroker(GroupSpec spec) {
-    return keepsLeaders ? 0 : spec.preferredBrokerId();
+    return leaderBalancingDisabled ? 0 : spec.preferredBrokerId();
   }
 
-  /** Returns the broker that leads a group, as far as the replicas here know. Never blocks. */
+  /**
+   * Returns the broker id of a group's leader according to the local replicas, or empty if it is
+   * unknown. Never blocks.
+   */
   public OptionalInt knownLeader(int group) {
-    return ledGroup(group).knownLeader().stream().mapToInt(this::brokerId).findAny();
+    return localGroup(group).knownLeader().stream().mapToInt(this::brokerId).findAny();
   }
 
-  /** Does {@link LocalReplicationGroup#proveLeaders} for all groups. */
-  public boolean proveLeaders(long sinceNanos, Duration longest) throws InterruptedException {
-    return LocalReplicationGroup.proveLeaders(groups.values(), sinceNanos, longest);
+  /** Confirms the local leaders of all groups. See {@link LocalReplicationGroup#confirmLeaders}. */
+  public boolean confirmLeaders(long sinceNanos, Duration timeout) throws InterruptedException {
+    return LocalReplicationGroup.confirmLeaders(groups.values(), sinceNanos, timeout);
   }
 
-  /** All groups, by number. */
+  /** Returns all groups, ordered by number. */
   public List<GroupSpec> groups() {
     return List.copyOf(specs.values());
   }
 
-  /** Returns the group as its users see it. The group works while at least one member runs here. */
+  /**
+   * Returns the group with the given number. It is usable while at least one member runs in this
+   * process.
+   *
+   * @throws IllegalArgumentException if there is no such group
+   */
   public ReplicationGroup group(int number) {
-    return ledGroup(number);
+    return localGroup(number);
   }
 
-  public LocalReplicationGroup ledGroup(int number) {
+  public LocalReplicationGroup localGroup(int number) {
     LocalReplicationGroup group = groups.get(number);
     if (group == null) {
-      throw new IllegalArgumentException("no group " + number);
+      throw new IllegalArgumentException("unknown group " + number);
     }
     return group;
   }
@@ -150,16 +166,16 @@ public final class ClusterNetwork {
     return specs.get(number);
   }
 
-  /** The groups that have a replica on this broker. */
+  /** Returns the groups that have a replica on the given broker. */
   public List<GroupSpec> groupsOf(int brokerId) {
-    List<GroupSpec> found = new ArrayList<>(specs.values());
-    found.removeIf(spec -> !spec.memberBrokerIds().contains(brokerId));
-    return found;
+    List<GroupSpec> memberGroups = new ArrayList<>(specs.values());
+    memberGroups.removeIf(spec -> !spec.memberBrokerIds().contains(brokerId));
+    return memberGroups;
   }
 
   /**
-   * Returns the broker's id for Ratis. It is unique in the JVM, because Ratis names threads, locks
-   * and beans by it.
+   * Returns a broker's Ratis peer id. It is unique within the JVM, because Ratis uses it to name
+   * threads, locks and MBeans.
    */
   public RaftPeerId peerId(int brokerId) {
     return RaftPeerId.valueOf(clusterId + "-" + brokerId);
@@ -171,8 +187,8 @@ public final class ClusterNetwork {
   }
 
   /**
-   * Returns the group in Ratis' form. All members have equal priority, because Ratis enforces
-   * unequal priorities only on idle leaders.
+   * Converts a group definition to a Ratis group. All members have equal priority, because Ratis
+   * enforces priorities only on idle leaders.
    */
   public RaftGroup raftGroup(GroupSpec spec) {
     List<RaftPeer> peers = new ArrayList<>();
@@ -183,62 +199,68 @@ public final class ClusterNetwork {
   }
 
   public void join(LinkRpc rpc) {
-    rpcs.put(rpc.id(), rpc);
+    localEndpoints.put(rpc.id(), rpc);
   }
 
   public void leave(LinkRpc rpc) {
-    rpcs.remove(rpc.id(), rpc);
+    localEndpoints.remove(rpc.id(), rpc);
   }
 
-  /** Returns the end of a broker in this process; null while that broker has not joined. */
-  @Nullable LinkRpc rpc(RaftPeerId id) {
-    return rpcs.get(id);
+  /** Returns a local broker's transport endpoint, or null if the broker has not joined. */
+  @Nullable LinkRpc localEndpoint(RaftPeerId id) {
+    return localEndpoints.get(id);
   }
 
-  /** Returns a broker's end of the transport; null while that broker is not known here. */
-  @Nullable TransportEnd end(RaftPeerId id) {
-    LinkRpc here = rpcs.get(id);
-    return here == null ? distant.get(id) : here;
+  /**
+   * Returns a local or remote broker's transport endpoint, or null if the broker is not registered.
+   */
+  @Nullable TransportEndpoint endpoint(RaftPeerId id) {
+    LinkRpc local = localEndpoints.get(id);
+    return local == null ? remoteEndpoints.get(id) : local;
   }
 
-  /** Returns the end of a broker in this process, for calls from other machines. */
-  public LinkRpc here(int brokerId) throws IOException {
-    LinkRpc found = rpc(peerId(brokerId));
-    if (found == null) {
-      throw new IOException("broker " + brokerId + " does not run here now");
+  /**
+   * Returns a local broker's transport endpoint, to handle a call from another node.
+   *
+   * @throws IOException if the broker is not running in this process
+   */
+  public LinkRpc requireLocalEndpoint(int brokerId) throws IOException {
+    LinkRpc endpoint = localEndpoint(peerId(brokerId));
+    if (endpoint == null) {
+      throw new IOException("broker " + brokerId + " is not running on this node");
     }
-    return found;
+    return endpoint;
   }
 
-  /** Closes all links from this process to a broker's replica of a group, which is out. */
-  public void endLinks(int brokerId, RaftGroupId group) {
-    TransportEnd end = end(peerId(brokerId));
-    if (end != null) {
-      end.endLinks(group);
+  /** Closes all links from this process to a replica that has stopped. */
+  public void closeLinks(int brokerId, RaftGroupId group) {
+    TransportEndpoint endpoint = endpoint(peerId(brokerId));
+    if (endpoint != null) {
+      endpoint.closeLinks(group);
     }
   }
 
-  /** Makes a broker on another machine known, in the place of an earlier link to it. */
-  public void connect(BrokerLink broker, TransportEnd end) {
+  /** Registers a remote broker, replacing any previous link to it. */
+  public void connect(BrokerLink broker, TransportEndpoint endpoint) {
     brokers.put(broker.brokerId(), broker);
-    distant.put(end.id(), end);
+    remoteEndpoints.put(endpoint.id(), endpoint);
   }
 
-  /** Forgets a broker on another machine. */
-  public void disconnect(BrokerLink broker, TransportEnd end) {
-    distant.remove(end.id(), end);
+  /** Unregisters a remote broker. */
+  public void disconnect(BrokerLink broker, TransportEndpoint endpoint) {
+    remoteEndpoints.remove(endpoint.id(), endpoint);
     leave(broker);
   }
 
   public void join(BrokerLink broker) {
     if (brokers.putIfAbsent(broker.brokerId(), broker) != null) {
-      throw new IllegalStateException("broker " + broker.brokerId() + " runs already");
+      throw new IllegalStateException("broker " + broker.brokerId() + " is already running");
     }
   }
 
   public void leave(BrokerLink broker) {
     if (brokers.remove(broker.brokerId(), broker)) {
-      votes.left(broker.brokerId());
+      voteGuard.onBrokerStopped(broker.brokerId());
     }
   }
 
@@ -246,10 +268,10 @@ public final class ClusterNetwork {
     return Optional.ofNullable(brokers.get(brokerId));
   }
 
-  /** Returns the {@link BrokerLink#answerTime} of the slowest broker. Never blocks. */
-  Duration answerTime() {
+  /** Returns the highest {@link BrokerLink#responseLatency} of any broker. Never blocks. */
+  Duration maxResponseLatency() {
     return brokers.values().stream()
-        .map(BrokerLink::answerTime)
+        .map(BrokerLink::responseLatency)
         .max(Comparator.naturalOrder())
         .orElse(Duration.ZERO);
   }
@@ -259,82 +281,89 @@ public final class ClusterNetwork {
   }
 
   /**
-   * Returns the last forced entry of each member that can be called, by broker. Never waits for a
-   * disk, even if a journal's queue is full. So a disk that hangs holds up only its own broker.
+   * Returns the last durable entry of each connected local member, by broker id. Never blocks on
+   * disk I/O, even if a journal's write queue is full, so a hung disk affects only its own broker.
    */
-  public Map<Integer, TermIndex> forcedEnds(GroupSpec spec) {
-    Map<Integer, TermIndex> ends = new HashMap<>();
+  public Map<Integer, TermIndex> lastDurableEntries(GroupSpec spec) {
+    Map<Integer, TermIndex> entries = new HashMap<>();
     for (int member : spec.memberBrokerIds()) {
-      LinkRpc rpc = rpc(peerId(member));
+      LinkRpc rpc = localEndpoint(peerId(member));
       if (rpc != null) {
         rpc.connectedReplica(RaftGroupId.valueOf(spec.id()))
-            .flatMap(GroupReplica::forcedEnd)
-            .ifPresent(end -> ends.put(member, end));
+            .flatMap(GroupReplica::lastDurableEntry)
+            .ifPresent(entry -> entries.put(member, entry));
       }
     }
-    return ends;
+    return entries;
   }
 
-  /** Throws if this vote must not be given. */
-  void admitVote(RaftGroupId group, RaftPeerId candidate, RaftPeerId voter, TermIndex last)
+  /** Throws if the {@link VoteGuard} does not allow this vote. */
+  void checkVoteAllowed(
+      RaftGroupId group, RaftPeerId candidate, RaftPeerId voter, TermIndex candidateLastEntry)
       throws IOException {
-    GroupSpec spec = spec(group).orElseThrow(() -> new IOException("no group " + group));
-    votes.admit(spec, brokerId(candidate), brokerId(voter), last, () -> forcedEnds(spec));
+    GroupSpec spec = spec(group).orElseThrow(() -> new IOException("unknown group " + group));
+    voteGuard.checkVote(
+        spec,
+        brokerId(candidate),
+        brokerId(voter),
+        candidateLastEntry,
+        () -> lastDurableEntries(spec));
   }
 
   /**
-   * Throws while another member leads. Raft guesses by time whether there is a leader, and guesses
-   * wrong on a busy machine. In one process, the members can be asked. A hand-over needs no vote of
-   * this kind.
+   * Rejects a pre-vote while another local member is a healthy leader. Raft infers leader failure
+   * from timeouts, which gives false positives on a busy machine, whereas local members can be
+   * checked directly. Leadership transfers skip the pre-vote and are unaffected.
    */
   void requireNoLeader(RaftGroupId group, RaftPeerId candidate, long term) throws IOException {
-    GroupSpec spec = spec(group).orElseThrow(() -> new IOException("no group " + group));
+    GroupSpec spec = spec(group).orElseThrow(() -> new IOException("unknown group " + group));
     for (int member : spec.memberBrokerIds()) {
-      LinkRpc rpc = peerId(member).equals(candidate) ? null : rpc(peerId(member));
-      if (rpc != null && rpc.connectedReplica(group).filter(r -> leads(r, term)).isPresent()) {
-        throw new IOException("no vote: broker " + member + " leads");
+      LinkRpc rpc = peerId(member).equals(candidate) ? null : localEndpoint(peerId(member));
+      if (rpc != null
+          && rpc.connectedReplica(group).filter(r -> isHealthyLeader(r, term)).isPresent()) {
+        throw new IOException("vote rejected: broker " + member + " is the leader");
       }
     }
   }
 
   /**
-   * Returns whether the replica leads in this term or a later one, and no part of it has stalled.
+   * Returns whether the replica is the leader in the given term or a later one, and is not stalled.
    */
-  private static boolean leads(GroupReplica replica, long term) {
-    ReplicaStatus now = replica.status();
-    return now.running()
-        && now.term() >= term
-        && now.stalled().isEmpty()
+  private static boolean isHealthyLeader(GroupReplica replica, long term) {
+    ReplicaStatus status = replica.status();
+    return status.running()
+        && status.term() >= term
+        && status.stalled().isEmpty()
         && replica.division().getInfo().isLeader();
   }
 
-  /** Makes a member's latest vote durable before it returns. */
-  void forceVote(RaftGroupId group, RaftPeerId member) throws IOException {
-    GroupSpec spec = spec(group).orElseThrow(() -> new IOException("no group " + group));
+  /** Blocks until a member's latest vote is durable. */
+  void syncVote(RaftGroupId group, RaftPeerId member) throws IOException {
+    GroupSpec spec = spec(group).orElseThrow(() -> new IOException("unknown group " + group));
     broker(brokerId(member))
-        .orElseThrow(() -> new IOException("no broker " + member))
-        .forceVote(spec);
+        .orElseThrow(() -> new IOException("unknown broker " + member))
+        .syncVote(spec);
   }
 
-  /** Tells a member's broker that the member has voted, so that the vote is noted soon. */
-  void voted(RaftGroupId group, RaftPeerId member) {
-    spec(group).ifPresent(spec -> broker(brokerId(member)).ifPresent(b -> b.voted(spec)));
+  /** Notifies a member's broker of a vote, so that the ack watermark is updated promptly. */
+  void onVoted(RaftGroupId group, RaftPeerId member) {
+    spec(group).ifPresent(spec -> broker(brokerId(member)).ifPresent(b -> b.onVoted(spec)));
   }
 
   /**
-   * Tells a member's broker to rebuild its replica.
+   * Requests that a member's broker rebuild its replica.
    *
-   * @param lost an entry that the replica has acked and does not have any more; null if the leader
-   *     has only purged the entry that the replica needs next
+   * @param lostEntry an entry that the replica acked and no longer has, or null if the replica only
+   *     needs an entry that the leader has purged
    */
-  void requestRebuild(RaftPeerId member, RaftGroupId group, @Nullable TermIndex lost) {
-    Optional<GroupSpec> found = spec(group);
+  void requestRebuild(RaftPeerId member, RaftGroupId group, @Nullable TermIndex lostEntry) {
+    Optional<GroupSpec> spec = spec(group);
     Optional<BrokerLink> broker = broker(brokerId(member));
-    if (found.isPresent() && broker.isPresent()) {
-      if (lost == null) {
-        broker.get().rebuildLagging(found.get().number());
+    if (spec.isPresent() && broker.isPresent()) {
+      if (lostEntry == null) {
+        broker.get().rebuildLagging(spec.get().number());
       } else {
-        broker.get().rebuildLost(found.get().number(), lost);
+        broker.get().rebuildIfMissing(spec.get().number(), lostEntry);
       }
     }
   }

@@ -14,44 +14,49 @@ import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.util.AwaitForSignal;
 import org.jspecify.annotations.Nullable;
 
-/** An appender that sends entries and never snapshots, because lost replicas are rebuilt. */
+/**
+ * Base class for a Ratis log appender that sends only entries. Snapshots are never sent, because a
+ * replica that would need one is rebuilt instead.
+ */
 abstract class EntryAppender implements LogAppender {
   final RaftServer.Division division;
   final LeaderState leaderState;
   final FollowerInfo follower;
   final AwaitForSignal signal;
 
-  /** The shortest election time-out as it is configured. A follower may have no longer one. */
-  private final long usualTimeoutMs;
+  /** The configured minimum election timeout. The follower may not have extended its own. */
+  private final long configuredTimeoutMs;
 
   EntryAppender(RaftServer.Division division, LeaderState leaderState, FollowerInfo follower) {
     this.division = division;
     this.leaderState = leaderState;
     this.follower = follower;
     this.signal = new AwaitForSignal(follower.getName() + "-appender");
-    this.usualTimeoutMs =
+    this.configuredTimeoutMs =
         RaftServerConfigKeys.Rpc.timeoutMin(division.getRaftServer().getProperties())
             .toLong(TimeUnit.MILLISECONDS);
   }
 
   /**
-   * Returns the time until a heartbeat is due: after half a time-out without a reply, and at most
-   * four times in a time-out. Heartbeats keep their pace while {@link ElectionTimes} grow.
+   * Returns the time until the next heartbeat. One is due after half an election timeout without a
+   * reply, at most four times per timeout. The rate stays the same when {@link ElectionTimeouts}
+   * extends the timeouts.
    */
   @Override
   public long getHeartbeatWaitTimeMs() {
     return Math.max(
-        usualTimeoutMs / 2 - follower.getLastRpcResponseTime().elapsedTimeMs(),
-        usualTimeoutMs / 4 - follower.getLastHeartbeatSendTime().elapsedTimeMs());
+        configuredTimeoutMs / 2 - follower.getLastRpcResponseTime().elapsedTimeMs(),
+        configuredTimeoutMs / 4 - follower.getLastHeartbeatSendTime().elapsedTimeMs());
   }
 
   /**
-   * Returns the time until the next heartbeat of an idle cluster: a little less than a time-out.
-   * All appenders wake at the same moments, which costs less than one after the other. A late
-   * heartbeat does no harm in one process: see {@link ClusterNetwork#requireNoLeader}.
+   * Returns the time until the next heartbeat in an idle cluster, where the period is slightly less
+   * than the election timeout. Wakeups are aligned across appenders, which is cheaper than waking
+   * each separately. A late heartbeat is harmless within one process (see {@link
+   * ClusterNetwork#requireNoLeader}).
    */
-  long untilIdleHeartbeatNanos() {
-    long periodNanos = TimeUnit.MILLISECONDS.toNanos(usualTimeoutMs) / 10 * 9;
+  long nanosUntilIdleHeartbeat() {
+    long periodNanos = TimeUnit.MILLISECONDS.toNanos(configuredTimeoutMs) / 10 * 9;
     return periodNanos - Math.floorMod(System.nanoTime(), periodNanos);
   }
 
@@ -61,7 +66,8 @@ abstract class EntryAppender implements LogAppender {
   }
 
   @Override
-  public InstallSnapshotRequestProto newInstallSnapshotNotificationRequest(TermIndex first) {
+  public InstallSnapshotRequestProto newInstallSnapshotNotificationRequest(
+      TermIndex firstAvailable) {
     throw new IllegalStateException("snapshots are never sent");
   }
 

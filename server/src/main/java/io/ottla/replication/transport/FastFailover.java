@@ -17,10 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a group elect its next leader as soon as its leader's broker is gone. In one process this
- * is known at once, so nobody needs to wait for a time-out. The member with the latest forced entry
- * stands for election. The votes are those of any election. If this member is not elected, the
- * usual time-outs apply. Stateless.
+ * Starts an election as soon as a leader's broker is known to be down, without waiting for the
+ * election timeout. Within one process, such a failure is detected immediately. The local member
+ * with the latest durable entry becomes the candidate in a regular Raft election. If it loses, the
+ * normal timeouts apply. Stateless.
  */
 public final class FastFailover {
   private static final Logger LOG = LoggerFactory.getLogger(FastFailover.class);
@@ -28,28 +28,29 @@ public final class FastFailover {
   private FastFailover() {}
 
   /**
-   * Asks the most advanced member to stand for election, without waiting for the result. Never
-   * throws.
+   * Starts an election on the most up-to-date local member, without waiting for the result.
+   * Failures are logged, not thrown.
    */
-  public static void begin(ClusterNetwork network, GroupSpec spec, RaftPeerId gone) {
+  public static void trigger(ClusterNetwork network, GroupSpec spec, RaftPeerId failedLeader) {
     try {
-      Optional<Integer> next = mostAdvanced(network, spec);
-      if (next.isPresent()) {
-        stand(network, spec, gone, network.peerId(next.get()));
+      Optional<Integer> candidate = mostUpToDateMember(network, spec);
+      if (candidate.isPresent()) {
+        startElection(network, spec, failedLeader, network.peerId(candidate.get()));
       }
     } catch (IOException | RuntimeException e) {
-      LOG.debug("nobody stands before the time-out: group={}", spec.number(), e);
+      LOG.debug(
+          "fast failover failed, waiting for the election timeout: group={}", spec.number(), e);
     }
   }
 
-  private static Optional<Integer> mostAdvanced(ClusterNetwork network, GroupSpec spec) {
-    return network.forcedEnds(spec).entrySet().stream()
-        .filter(end -> mayLead(network, spec, end.getKey()))
+  private static Optional<Integer> mostUpToDateMember(ClusterNetwork network, GroupSpec spec) {
+    return network.lastDurableEntries(spec).entrySet().stream()
+        .filter(entry -> isEligible(network, spec, entry.getKey()))
         .max(Map.Entry.comparingByValue(Comparator.naturalOrder()))
         .map(Map.Entry::getKey);
   }
 
-  private static boolean mayLead(ClusterNetwork network, GroupSpec spec, int member) {
+  private static boolean isEligible(ClusterNetwork network, GroupSpec spec, int member) {
     return network
         .broker(member)
         .filter(broker -> !broker.isStopping())
@@ -58,32 +59,37 @@ public final class FastFailover {
         .isPresent();
   }
 
-  private static void stand(
-      ClusterNetwork network, GroupSpec spec, RaftPeerId gone, RaftPeerId next) throws IOException {
+  private static void startElection(
+      ClusterNetwork network, GroupSpec spec, RaftPeerId failedLeader, RaftPeerId candidate)
+      throws IOException {
     RaftGroupId group = RaftGroupId.valueOf(spec.id());
-    LinkRpc rpc = network.rpc(next);
+    LinkRpc rpc = network.localEndpoint(candidate);
     if (rpc == null) {
       return;
     }
-    TermIndex last = rpc.link(group).replica().division().getRaftLog().getLastEntryTermIndex();
-    if (last == null) {
+    TermIndex lastEntry = rpc.link(group).replica().division().getRaftLog().getLastEntryTermIndex();
+    if (lastEntry == null) {
       return;
     }
-    LOG.debug("stands at once: group={} broker={} gone={}", spec.number(), next, gone);
+    LOG.debug(
+        "starting fast failover election: group={} candidate={} failedLeader={}",
+        spec.number(),
+        candidate,
+        failedLeader);
     var _ =
-        rpc.stand(
+        rpc.startElection(
             StartLeaderElectionRequestProto.newBuilder()
                 .setServerRequest(
                     RaftRpcRequestProto.newBuilder()
-                        .setRequestorId(name(gone))
-                        .setReplyId(name(next))
+                        .setRequestorId(toBytes(failedLeader))
+                        .setReplyId(toBytes(candidate))
                         .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(group))
                         .setCallId(CallId.getAndIncrement()))
-                .setLeaderLastEntry(last.toProto())
+                .setLeaderLastEntry(lastEntry.toProto())
                 .build());
   }
 
-  private static ByteString name(RaftPeerId id) {
+  private static ByteString toBytes(RaftPeerId id) {
     return id.toByteString();
   }
 }

@@ -13,35 +13,39 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The empty requests that a leader sends to a follower on another machine beside its entries. One
- * is in flight at a time. Thread-safe.
+ * Sends heartbeats (empty AppendEntries requests) to a remote follower, independently of in-flight
+ * entries. At most one heartbeat is in flight. Thread-safe.
  *
- * <p>While entries wait for the follower's disk, heartbeats prove that the follower is there.
- * Without them, the leader would step down, although no other leader would be quicker. When entries
- * are committed and no others follow, a notice tells the follower, so that it can apply them.
+ * <p>While entries wait for the follower's disk, heartbeats show that the follower is alive.
+ * Without them the leader would step down, although no other leader would be faster. Heartbeats
+ * also propagate the commit index when no further entries follow, so that the follower can apply
+ * the committed entries.
  *
- * <p>A reply to a notice proves nothing about entries, so no index that counts for a majority is
- * changed here.
+ * <p>A heartbeat reply does not imply that entries are durable, so this class never advances the
+ * match index.
  */
 final class HeartbeatSender {
   private static final Logger LOG = LoggerFactory.getLogger(HeartbeatSender.class);
 
-  /** Under load, the next entries bring the news within this time, and no notice is sent. */
-  private static final Executor SOON = new ShortDelayScheduler();
+  /**
+   * Delays commit updates briefly. Under load, the next entries carry the commit index first, and
+   * no heartbeat is needed.
+   */
+  private static final Executor SCHEDULER = new ShortDelayScheduler();
 
   private final StopAndWaitAppender appender;
   private final FollowerInfo follower;
-  private final AtomicBoolean underWay = new AtomicBoolean();
-  private final AtomicBoolean planned = new AtomicBoolean();
+  private final AtomicBoolean inFlight = new AtomicBoolean();
+  private final AtomicBoolean updateScheduled = new AtomicBoolean();
 
-  /** Says whether another one is to follow the one under way. */
-  private final AtomicBoolean again = new AtomicBoolean();
+  /** Whether another heartbeat must follow the one in flight. */
+  private final AtomicBoolean heartbeatRequested = new AtomicBoolean();
 
   /**
-   * The highest commit index that any request has told. If that request is lost, the next heartbeat
-   * makes it good.
+   * The highest commit index sent in any request. If that request is lost, the next heartbeat
+   * carries the index again.
    */
-  private final AtomicLong told = new AtomicLong(RaftLog.INVALID_LOG_INDEX);
+  private final AtomicLong sentCommitIndex = new AtomicLong(RaftLog.INVALID_LOG_INDEX);
 
   HeartbeatSender(StopAndWaitAppender appender) {
     this.appender = appender;
@@ -49,104 +53,109 @@ final class HeartbeatSender {
   }
 
   /**
-   * Called when entries may have been committed, or when the follower has got more of them. Plans a
-   * notice if the follower needs one.
+   * Schedules a heartbeat if the follower needs a newer commit index. Called when the commit index
+   * or the follower's journal may have advanced.
    *
-   * @param link null if there was none yet
+   * @param link the current link, or null if none has been opened yet
    */
-  void commitMayHaveMoved(@Nullable ReplicaLink link) {
-    if (link == null || !link.isDistant()) {
+  void maybeScheduleCommitUpdate(@Nullable ReplicaLink link) {
+    if (link == null || !link.isRemote()) {
       return;
     }
-    long news = committedThere();
-    if (news > known() && !underWay.get() && planned.compareAndSet(false, true)) {
-      SOON.execute(() -> tell(link, news));
+    long commitIndex = commitIndexForFollower();
+    if (commitIndex > propagatedCommitIndex()
+        && !inFlight.get()
+        && updateScheduled.compareAndSet(false, true)) {
+      SCHEDULER.execute(() -> sendCommitUpdate(link, commitIndex));
     }
   }
 
-  /** The last entry that is committed and that the follower surely has. */
-  private long committedThere() {
+  /** Returns the highest committed index that the follower is known to have. */
+  private long commitIndexForFollower() {
     return Math.min(appender.getRaftLog().getLastCommittedIndex(), follower.getNextIndex() - 1);
   }
 
-  private long known() {
-    return Math.max(told.get(), follower.getCommitIndex());
+  private long propagatedCommitIndex() {
+    return Math.max(sentCommitIndex.get(), follower.getCommitIndex());
   }
 
-  /** Called when a request is sent that tells the follower of this commit index. */
-  void toldAnyway(long commitIndex) {
-    told.accumulateAndGet(commitIndex, Math::max);
+  /** Records that a request carrying the given commit index was sent. */
+  void recordSentCommitIndex(long commitIndex) {
+    sentCommitIndex.accumulateAndGet(commitIndex, Math::max);
   }
 
-  private void tell(ReplicaLink link, long news) {
-    planned.set(false);
+  private void sendCommitUpdate(ReplicaLink link, long commitIndex) {
+    updateScheduled.set(false);
     if (!appender.isRunning() || !link.isOpen()) {
       return;
     }
-    if (news > known()) {
-      send(link);
+    if (commitIndex > propagatedCommitIndex()) {
+      sendIfIdle(link);
     } else {
-      commitMayHaveMoved(link); // what was committed meanwhile was not planned
+      maybeScheduleCommitUpdate(link); // Commits since scheduling may need their own update.
     }
   }
 
-  /** Sends an empty request now, or as soon as the one under way is answered. */
-  void sendAgain(ReplicaLink link) {
-    again.set(true);
-    sendIfWanted(link);
+  /** Sends a heartbeat now, or as soon as the one in flight gets its reply. */
+  void requestHeartbeat(ReplicaLink link) {
+    heartbeatRequested.set(true);
+    sendIfRequested(link);
   }
 
-  /** Called after each wish and after each answer, so one of the two calls always sends. */
-  private void sendIfWanted(ReplicaLink link) {
-    if (again.get() && underWay.compareAndSet(false, true)) {
-      again.set(false);
+  /**
+   * Sends a requested heartbeat if none is in flight. Called after both setting the flag and
+   * receiving a reply, so that one of the two calls sends it.
+   */
+  private void sendIfRequested(ReplicaLink link) {
+    if (heartbeatRequested.get() && inFlight.compareAndSet(false, true)) {
+      heartbeatRequested.set(false);
       sendNow(link);
     }
   }
 
-  /** Sends an empty request, unless one is under way. */
-  void send(ReplicaLink link) {
-    if (underWay.compareAndSet(false, true)) {
+  /** Sends a heartbeat unless one is in flight. */
+  void sendIfIdle(ReplicaLink link) {
+    if (inFlight.compareAndSet(false, true)) {
       sendNow(link);
     }
   }
 
   private void sendNow(ReplicaLink link) {
     try {
-      long news = committedThere();
+      long commitIndex = commitIndexForFollower();
       long sentNanos = System.nanoTime();
       follower.updateLastRpcSendTime(true);
       var _ =
           link.append(
                   appender.newAppendEntriesRequest(CallId.getAndIncrement(), true),
                   appender.getRaftLog().getNextIndex() - 1,
-                  ReplicaLink.Lane.BESIDE)
-              .whenComplete((reply, failure) -> settle(link, reply, failure, sentNanos));
-      toldAnyway(news);
+                  ReplicaLink.Lane.HEARTBEATS)
+              .whenComplete((reply, failure) -> handleReply(link, reply, failure, sentNanos));
+      recordSentCommitIndex(commitIndex);
     } catch (Exception e) {
-      underWay.set(false);
-      LOG.debug("no notice: follower={}", follower.getName(), e);
+      inFlight.set(false);
+      LOG.debug("failed to send heartbeat: follower={}", follower.getName(), e);
     }
   }
 
-  private void settle(
+  private void handleReply(
       ReplicaLink link,
       AppendEntriesReplyProto reply,
       @Nullable Throwable failure,
       long sentNanos) {
-    underWay.set(false);
+    inFlight.set(false);
     if (failure != null || !link.isOpen()) {
-      LOG.debug("notice failed: follower={}", follower.getName(), failure);
+      LOG.debug("heartbeat failed: follower={}", follower.getName(), failure);
       return;
     }
     follower.updateLastRpcResponseTime();
     if (reply.getResult() == AppendResult.NOT_LEADER) {
       var _ = appender.getLeaderState().onFollowerTerm(follower, reply.getTerm());
     } else if (reply.getResult() == AppendResult.SUCCESS) {
-      appender.proven(reply, sentNanos);
+      appender.recordLeadershipAck(reply, sentNanos);
       follower.updateCommitIndex(reply.getFollowerCommit());
-      commitMayHaveMoved(link);
+      maybeScheduleCommitUpdate(link);
     }
-    sendIfWanted(link);
+    sendIfRequested(link);
   }
 }

@@ -12,24 +12,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Returns leadership to a group's preferred broker, once that broker has caught up. Each broker
- * balances the groups that it leads itself. Used by the broker's chores thread only. Each hand-over
- * runs on a thread of its own, one at a time for each group.
+ * Transfers leadership back to a group's preferred broker once that broker has caught up. Each
+ * broker balances the groups for which it is the leader. Called only on the broker's maintenance
+ * thread. Transfers run on separate threads, at most one per group.
  */
 public final class LeaderBalancer {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderBalancer.class);
 
-  /**
-   * The most entries that the preferred broker may lack, so that it catches up within the
-   * hand-over.
-   */
-  private static final long CLOSE_ENTRIES = 64;
+  /** Maximum lag of the preferred broker, small enough for it to catch up during the transfer. */
+  private static final long MAX_LAG_ENTRIES = 64;
 
-  private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-  private static final long LONGEST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long BASE_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  private static final long MAX_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  private final Map<Integer, Failures> failures = new ConcurrentHashMap<>();
-  private final Set<Integer> underWay = ConcurrentHashMap.newKeySet();
+  private final Map<Integer, Backoff> backoffs = new ConcurrentHashMap<>();
+  private final Set<Integer> transfersInProgress = ConcurrentHashMap.newKeySet();
   private final ClusterNetwork network;
   private final LeadershipTransfer transfer;
 
@@ -38,79 +35,80 @@ public final class LeaderBalancer {
     this.transfer = transfer;
   }
 
-  /** Checks a replica. If its leadership should move, hands it over on another thread. */
+  /**
+   * Starts an asynchronous leadership transfer if the replica is the leader and the preferred
+   * broker is ready to take over.
+   */
   public void balance(GroupReplica replica) {
     GroupSpec spec = replica.spec();
     int preferred = network.preferredBroker(spec);
     if (preferred == 0
         || preferred == replica.brokerId()
         || !replica.status().leaderReady()
-        || !isClose(replica.status(), spec, preferred)) {
-      failures.remove(spec.number());
+        || !isPreferredReady(replica.status(), spec, preferred)) {
+      backoffs.remove(spec.number());
       return;
     }
-    Failures before = failures.getOrDefault(spec.number(), Failures.NONE);
-    if (before.isOver() && underWay.add(spec.number())) {
-      Thread.startVirtualThread(() -> handBack(replica, preferred, before));
+    Backoff backoff = backoffs.getOrDefault(spec.number(), Backoff.NONE);
+    if (backoff.hasElapsed() && transfersInProgress.add(spec.number())) {
+      Thread.startVirtualThread(() -> transferToPreferred(replica, preferred, backoff));
     }
   }
 
-  private void handBack(GroupReplica replica, int preferred, Failures before) {
+  private void transferToPreferred(GroupReplica replica, int preferred, Backoff backoff) {
     GroupSpec spec = replica.spec();
     try {
-      RaftPeerId to = network.peerId(preferred);
-      boolean moved = transfer.transfer(replica, to, TimeUnit.SECONDS.toMillis(1));
-      failures.put(spec.number(), moved ? Failures.NONE : before.oneMore());
+      RaftPeerId target = network.peerId(preferred);
+      boolean succeeded = transfer.transfer(replica, target, TimeUnit.SECONDS.toMillis(1));
+      backoffs.put(spec.number(), succeeded ? Backoff.NONE : backoff.afterFailure());
       LOG.debug(
-          "leadership to preferred broker: group={} from={} to={} done={}",
+          "leadership transfer to preferred broker finished: group={} from={} to={} succeeded={}",
           spec.number(),
           replica.brokerId(),
           preferred,
-          moved);
+          succeeded);
     } finally {
-      underWay.remove(spec.number());
+      transfersInProgress.remove(spec.number());
+    }
+  }
+
+  /** Capped exponential backoff after consecutive failed transfers. */
+  private record Backoff(int failureCount, long lastFailureNanos) {
+    static final Backoff NONE = new Backoff(0, 0);
+
+    boolean hasElapsed() {
+      return failureCount == 0
+          || System.nanoTime() - lastFailureNanos
+              >= Math.min(MAX_BACKOFF_NANOS, BASE_BACKOFF_NANOS << Math.min(failureCount, 10));
+    }
+
+    Backoff afterFailure() {
+      return new Backoff(failureCount + 1, System.nanoTime());
     }
   }
 
   /**
-   * The number of failed hand-overs in a row, and the time of the last one. Each new try waits
-   * longer than the one before, up to a limit.
+   * Returns whether the preferred broker is healthy and nearly caught up. Uses that broker's own
+   * status, because the leader's view of a follower is stale during a rebuild.
    */
-  private record Failures(int count, long lastNanos) {
-    static final Failures NONE = new Failures(0, 0);
-
-    boolean isOver() {
-      return count == 0
-          || System.nanoTime() - lastNanos
-              >= Math.min(LONGEST_PAUSE_NANOS, FIRST_PAUSE_NANOS << Math.min(count, 10));
-    }
-
-    Failures oneMore() {
-      return new Failures(count + 1, System.nanoTime());
-    }
-  }
-
-  /**
-   * Returns whether the preferred broker runs well and is close behind the leader. Asks that broker
-   * itself, because the leader's knowledge is outdated while the replica is being rebuilt.
-   */
-  private boolean isClose(ReplicaStatus leader, GroupSpec spec, int wanted) {
+  private boolean isPreferredReady(ReplicaStatus leader, GroupSpec spec, int preferredBrokerId) {
     return network
-        .broker(wanted)
+        .broker(preferredBrokerId)
         .filter(broker -> !broker.isStopping())
-        .filter(broker -> follows(broker.status(spec.number()), leader))
+        .filter(broker -> isCaughtUp(broker.status(spec.number()), leader))
         .isPresent();
   }
 
   /**
-   * A report from another machine outlives its broker for a second. One of the leader's term is
-   * younger than the election that replaced it.
+   * Returns whether the preferred replica is healthy and nearly caught up in the leader's term. A
+   * remote status stays cached for a second after its broker fails. Requiring the leader's term
+   * excludes a status from before the election that replaced that broker.
    */
-  static boolean follows(ReplicaStatus preferred, ReplicaStatus leader) {
+  static boolean isCaughtUp(ReplicaStatus preferred, ReplicaStatus leader) {
     return preferred.running()
         && preferred.term() == leader.term()
         && preferred.stalled().isEmpty()
         && preferred.upToDate()
-        && leader.commitIndex() - preferred.commitIndex() <= CLOSE_ENTRIES;
+        && leader.commitIndex() - preferred.commitIndex() <= MAX_LAG_ENTRIES;
   }
 }

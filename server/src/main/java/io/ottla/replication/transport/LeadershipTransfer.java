@@ -17,12 +17,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hands a group's leadership to another member. Meanwhile, new entries are refused as not appended.
- * Thread-safe.
+ * Transfers a group's leadership to another member. During a transfer, new proposals are rejected
+ * as not appended. Thread-safe.
  */
 public final class LeadershipTransfer {
   private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);
-  private static final long HAND_OVER_MS = 1_000;
+  private static final long TRANSFER_TIMEOUT_MS = 1_000;
 
   private final RaftServer server;
   private final ClusterNetwork network;
@@ -35,10 +35,10 @@ public final class LeadershipTransfer {
   }
 
   /**
-   * Hands leadership to a member and returns whether this succeeded. Waits at most one second
-   * longer than the time-out.
+   * Transfers leadership to a member and returns whether it succeeded. Blocks for at most the
+   * timeout plus one second.
    */
-  boolean transfer(GroupReplica replica, RaftPeerId to, long timeoutMs) {
+  boolean transfer(GroupReplica replica, RaftPeerId target, long timeoutMs) {
     try {
       return server
           .transferLeadershipAsync(
@@ -47,49 +47,56 @@ public final class LeadershipTransfer {
                   server.getId(),
                   replica.division().getMemberId().getGroupId(),
                   callId.incrementAndGet(),
-                  to,
+                  target,
                   timeoutMs))
-          .get(timeoutMs + HAND_OVER_MS, TimeUnit.MILLISECONDS)
+          .get(timeoutMs + TRANSFER_TIMEOUT_MS, TimeUnit.MILLISECONDS)
           .isSuccess();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;
     } catch (IOException | ExecutionException | TimeoutException | RuntimeException e) {
-      LOG.debug("transfer failed: group={} to={}", replica.spec().number(), to, e);
+      LOG.debug("leadership transfer failed: group={} to={}", replica.spec().number(), target, e);
       return false;
     }
   }
 
-  /** Hands leadership to this member. */
-  public void handTo(GroupReplica replica, int broker) {
+  /**
+   * Tries to transfer leadership to the given broker, blocking for up to two seconds. Does nothing
+   * unless the replica is a ready leader.
+   */
+  public void transferTo(GroupReplica replica, int brokerId) {
     if (replica.status().leaderReady()) {
-      transfer(replica, network.peerId(broker), HAND_OVER_MS);
+      transfer(replica, network.peerId(brokerId), TRANSFER_TIMEOUT_MS);
     }
   }
 
   /**
-   * Hands leadership to another running member, if there is one. Tries the members with the highest
-   * commit index first.
+   * Tries to transfer leadership to the other healthy members, in descending order of commit index.
+   * Blocks until one attempt succeeds or all have failed. Does nothing unless the replica is a
+   * ready leader.
    */
-  public void handOver(GroupReplica replica) {
+  public void transferToAny(GroupReplica replica) {
     if (!replica.status().leaderReady()) {
       return;
     }
-    List<BrokerLink> others = new ArrayList<>();
+    List<BrokerLink> candidates = new ArrayList<>();
     for (int member : replica.spec().memberBrokerIds()) {
-      network.broker(member).filter(b -> b.brokerId() != replica.brokerId()).ifPresent(others::add);
+      network
+          .broker(member)
+          .filter(b -> b.brokerId() != replica.brokerId())
+          .ifPresent(candidates::add);
     }
     int group = replica.spec().number();
-    others.removeIf(
+    candidates.removeIf(
         broker ->
             broker.isStopping()
                 || !broker.status(group).running()
                 || !broker.status(group).stalled().isEmpty());
-    others.sort(
+    candidates.sort(
         Comparator.comparingLong((BrokerLink broker) -> broker.status(group).commitIndex())
             .reversed());
-    for (BrokerLink other : others) {
-      if (transfer(replica, network.peerId(other.brokerId()), HAND_OVER_MS)) {
+    for (BrokerLink candidate : candidates) {
+      if (transfer(replica, network.peerId(candidate.brokerId()), TRANSFER_TIMEOUT_MS)) {
         return;
       }
     }

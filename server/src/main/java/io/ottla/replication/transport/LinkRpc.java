@@ -27,16 +27,17 @@ import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One broker's end of the transport, in the broker's own process. Thread-safe.
+ * The Ratis transport endpoint of a local broker. Thread-safe.
  *
- * <p>A call between brokers of this process runs on the caller's thread inside the target's server.
- * A broker that has left the network neither calls nor is called, even if its server still runs.
+ * <p>A call between two local brokers invokes the target's server directly on the caller's thread.
+ * A broker that has left the network can neither send nor receive, even if its server is still
+ * running.
  */
-public final class LinkRpc implements RaftServerRpc, TransportEnd {
+public final class LinkRpc implements RaftServerRpc, TransportEndpoint {
   private final RpcType type;
   private final ClusterNetwork network;
   private final RaftServer server;
-  private final Map<RaftGroupId, LocalReplica> open = new ConcurrentHashMap<>();
+  private final Map<RaftGroupId, LocalReplica> replicas = new ConcurrentHashMap<>();
   private volatile boolean connected;
 
   LinkRpc(RpcType type, ClusterNetwork network, RaftServer server) {
@@ -50,53 +51,64 @@ public final class LinkRpc implements RaftServerRpc, TransportEnd {
   }
 
   /**
-   * Returns another broker's end. Throws, as for a dead connection, if either broker has left the
-   * network.
+   * Returns another broker's endpoint.
+   *
+   * @throws IOException if either broker has left the network, as a broken connection would
    */
-  TransportEnd peer(RaftPeerId id) throws IOException {
-    TransportEnd peer = network.end(id);
+  TransportEndpoint peer(RaftPeerId id) throws IOException {
+    TransportEndpoint peer = network.endpoint(id);
     if (!connected || peer == null) {
       throw new IOException("no connection from " + server.getId() + " to " + id);
     }
     return peer;
   }
 
-  /** Lets other brokers call this broker's replica of a group, once it has been started. */
+  /** Makes a started replica reachable by other brokers. */
   public void open(RaftGroupId group, GroupReplica replica) {
-    open.put(group, new LocalReplica(this, group, replica));
+    replicas.put(group, new LocalReplica(this, group, replica));
   }
 
-  /** Ends all calls to this broker's replica of a group, which is about to be closed. */
+  /**
+   * Makes a group's replica unreachable and aborts its pending calls. Called before the replica is
+   * closed.
+   */
   public void close(RaftGroupId group) {
-    LocalReplica closed = open.remove(group);
-    if (closed != null) {
-      closed.close();
+    LocalReplica replica = replicas.remove(group);
+    if (replica != null) {
+      replica.close();
     }
   }
 
   @Override
   public LocalReplica link(RaftGroupId group) throws IOException {
-    LocalReplica replica = open.get(group);
+    LocalReplica replica = replicas.get(group);
     if (replica == null) {
       throw new IOException("no replica of " + group + " on " + server.getId());
     }
     return replica;
   }
 
-  /** Does nothing: {@link #close(RaftGroupId)} has closed the links when the replica went out. */
+  /**
+   * Does nothing, because {@link #close(RaftGroupId)} closed the links when the replica stopped.
+   */
   @Override
-  public void endLinks(RaftGroupId group) {}
+  public void closeLinks(RaftGroupId group) {}
 
-  /** This broker's replica of a group, while it takes part and can be called; empty otherwise. */
+  /**
+   * Returns this broker's replica of a group, or empty if it is not running or the broker is
+   * disconnected.
+   */
   Optional<GroupReplica> connectedReplica(RaftGroupId group) {
     return connected
-        ? Optional.ofNullable(open.get(group)).map(LocalReplica::replica)
+        ? Optional.ofNullable(replicas.get(group)).map(LocalReplica::replica)
         : Optional.empty();
   }
 
-  /** Returns whether this replica can still be called, so that its replies still arrive. */
-  boolean reaches(RaftGroupId group, LocalReplica replica) {
-    return connected && open.get(group) == replica;
+  /**
+   * Returns whether the given replica instance is still reachable, so that its replies are valid.
+   */
+  boolean isReachable(RaftGroupId group, LocalReplica replica) {
+    return connected && replicas.get(group) == replica;
   }
 
   ClusterNetwork network() {
@@ -108,41 +120,43 @@ public final class LinkRpc implements RaftServerRpc, TransportEnd {
     return server.getId();
   }
 
-  private TransportEnd target(RaftRpcRequestProto request) throws IOException {
+  private TransportEndpoint target(RaftRpcRequestProto request) throws IOException {
     return peer(RaftPeerId.valueOf(request.getReplyId()));
   }
 
   /**
-   * Asks another member for a vote, if the vote guard admits it. The votes are noted soon after.
-   * Every vote that counts is durable. So is the candidate's vote for itself, which is written
-   * before it asks others.
+   * Requests a vote from another member if the vote guard allows it. Every vote is durable before
+   * it is counted, and the candidate's own vote is durable before the request is sent. The ack
+   * watermarks are updated shortly afterwards.
    */
   @Override
   public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
     RaftGroupId group = ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId());
-    LocalReplica candidate = open.get(group);
+    LocalReplica candidate = replicas.get(group);
     if (candidate != null) {
-      candidate.replica().pulse().asksForVote();
+      candidate.replica().progress().onVoteRequested();
     }
-    TransportEnd target = target(request.getServerRequest());
-    admit(request, target.id());
+    TransportEndpoint target = target(request.getServerRequest());
+    checkVoteAllowed(request, target.id());
     if (request.getPreVote()) {
       return target.vote(request);
     }
-    network.forceVote(group, id());
+    network.syncVote(group, id());
     RequestVoteReplyProto reply = target.vote(request);
-    network.voted(group, id());
+    network.onVoted(group, id());
     return reply;
   }
 
-  /** Throws if this vote must not be given, as far as the members in this process tell. */
-  private void admit(RequestVoteRequestProto request, RaftPeerId voter) throws IOException {
+  /** Throws if the state of the local members does not allow this vote. */
+  private void checkVoteAllowed(RequestVoteRequestProto request, RaftPeerId voter)
+      throws IOException {
     RaftGroupId group = ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId());
     RaftPeerId candidate = RaftPeerId.valueOf(request.getServerRequest().getRequestorId());
     if (request.getPreVote()) {
       network.requireNoLeader(group, candidate, request.getCandidateTerm());
     }
-    network.admitVote(group, candidate, voter, TermIndex.valueOf(request.getCandidateLastEntry()));
+    network.checkVoteAllowed(
+        group, candidate, voter, TermIndex.valueOf(request.getCandidateLastEntry()));
   }
 
   @Override
@@ -151,20 +165,21 @@ public final class LinkRpc implements RaftServerRpc, TransportEnd {
     if (!request.getPreVote()) {
       RaftGroupId group = ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId());
       if (reply.getServerReply().getSuccess()) {
-        network.forceVote(group, id());
+        network.syncVote(group, id());
       }
-      network.voted(group, id());
+      network.onVoted(group, id());
     }
     return reply;
   }
 
   /**
-   * Answers a candidate on another machine. Its own vote guard knows only the members there, so the
-   * guard here is asked as well.
+   * Handles a vote request from a remote candidate. The candidate's vote guard covers only the
+   * members on its node, so the local guard is checked as well.
    */
-  public RequestVoteReplyProto voteForDistant(RequestVoteRequestProto request) throws IOException {
+  public RequestVoteReplyProto handleRemoteVoteRequest(RequestVoteRequestProto request)
+      throws IOException {
     requireConnected();
-    admit(request, id());
+    checkVoteAllowed(request, id());
     return vote(request);
   }
 
@@ -177,27 +192,30 @@ public final class LinkRpc implements RaftServerRpc, TransportEnd {
   @Override
   public AppendEntriesReplyProto appendEntries(AppendEntriesRequestProto request)
       throws IOException {
-    throw new IOException("entries are sent by " + StopAndWaitAppender.class.getSimpleName());
+    throw new IOException(
+        "entries must be sent through " + StopAndWaitAppender.class.getSimpleName());
   }
 
   @Override
   public StartLeaderElectionReplyProto startLeaderElection(StartLeaderElectionRequestProto request)
       throws IOException {
-    return target(request.getServerRequest()).stand(request);
+    return target(request.getServerRequest()).startElection(request);
   }
 
   @Override
-  public StartLeaderElectionReplyProto stand(StartLeaderElectionRequestProto request)
+  public StartLeaderElectionReplyProto startElection(StartLeaderElectionRequestProto request)
       throws IOException {
     requireConnected();
     return server.startLeaderElection(request);
   }
 
-  /** Always throws. Snapshots are never sent, because a replica behind the purge is rebuilt. */
+  /**
+   * Always throws. A replica that needs purged entries is rebuilt instead of receiving a snapshot.
+   */
   @Override
   public InstallSnapshotReplyProto installSnapshot(InstallSnapshotRequestProto request)
       throws IOException {
-    throw new IOException("snapshots are not installed over the transport");
+    throw new IOException("this transport does not support snapshot installation");
   }
 
   @Override
@@ -210,7 +228,7 @@ public final class LinkRpc implements RaftServerRpc, TransportEnd {
   public void close() {
     connected = false;
     network.leave(this);
-    open.values().forEach(LocalReplica::close);
+    replicas.values().forEach(LocalReplica::close);
   }
 
   @Override

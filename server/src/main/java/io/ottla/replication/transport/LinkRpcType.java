@@ -11,15 +11,17 @@ import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
 
 /**
- * The transport between brokers, over the links of a {@link ClusterNetwork}. Ratis creates it by
- * its class name and gets the network as a parameter, so that two clusters never meet. Stateless.
+ * Plugs the links of a {@link ClusterNetwork} into Ratis as a transport. Ratis instantiates this
+ * class by name and passes the network as a parameter, which isolates clusters from each other.
+ * Stateless.
  */
 public final class LinkRpcType implements RpcType {
-  private static final String NETWORK = "ottla.network";
+  private static final String NETWORK_KEY = "ottla.network";
 
+  /** Returns the Ratis parameters that attach a server to the given network. */
   public static Parameters parameters(ClusterNetwork network) {
     Parameters parameters = new Parameters();
-    parameters.put(NETWORK, network, ClusterNetwork.class);
+    parameters.put(NETWORK_KEY, network, ClusterNetwork.class);
     return parameters;
   }
 
@@ -30,7 +32,7 @@ public final class LinkRpcType implements RpcType {
 
   @Override
   public RpcFactory newFactory(Parameters parameters) {
-    return new Factory(this, parameters.getNonNull(NETWORK, ClusterNetwork.class));
+    return new Factory(this, parameters.getNonNull(NETWORK_KEY, ClusterNetwork.class));
   }
 
   private record Factory(LinkRpcType type, ClusterNetwork network) implements ServerFactory {
@@ -47,8 +49,8 @@ public final class LinkRpcType implements RpcType {
     @Override
     public LogAppender newLogAppender(
         RaftServer.Division division, LeaderState leaderState, FollowerInfo follower) {
-      LinkRpc own = (LinkRpc) division.getRaftServer().getServerRpc();
-      return new StopAndWaitAppender(own, division, leaderState, follower);
+      LinkRpc localEndpoint = (LinkRpc) division.getRaftServer().getServerRpc();
+      return new StopAndWaitAppender(localEndpoint, division, leaderState, follower);
     }
   }
 }

@@ -13,19 +13,20 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /**
- * The link to a replica in this process, where a request is a method call. Thread-safe.
+ * A link to a replica in this process, implemented with direct method calls. Thread-safe.
  *
- * <p>Leaders in this process never send the same entries twice at once, so they call {@link
- * #append}. Those on other machines may, so {@link #appendInTurn} lets them through a gate.
+ * <p>A local leader never has the same entries in flight twice, so it calls {@link #append}. A
+ * remote leader may, so {@link #appendSerially} serializes its requests through an {@link
+ * AppendGate}.
  */
 public final class LocalReplica implements ReplicaLink {
-  private final LinkRpc end;
+  private final LinkRpc endpoint;
   private final RaftGroupId group;
   private final GroupReplica replica;
   private final AppendGate gate = new AppendGate();
 
-  LocalReplica(LinkRpc end, RaftGroupId group, GroupReplica replica) {
-    this.end = end;
+  LocalReplica(LinkRpc endpoint, RaftGroupId group, GroupReplica replica) {
+    this.endpoint = endpoint;
     this.group = group;
     this.replica = replica;
   }
@@ -34,81 +35,81 @@ public final class LocalReplica implements ReplicaLink {
     return replica;
   }
 
-  /** The last entry of the replica's journal. */
+  /** Returns the last entry in the replica's journal. */
   public TermIndex journalEnd() {
     return replica.journalEnd();
   }
 
   @Override
   public CompletableFuture<AppendEntriesReplyProto> append(
-      AppendEntriesRequestProto request, long leaderEnd, Lane lane) {
+      AppendEntriesRequestProto request, long leaderLastIndex, Lane lane) {
     try {
-      return begin(request, leaderEnd);
+      return startAppend(request, leaderLastIndex);
     } catch (IOException | RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     } catch (Error e) {
-      replica.fail("taking entries of a leader failed", e);
+      replica.fail("failed to append entries from the leader", e);
       return CompletableFuture.failedFuture(e);
     }
   }
 
-  private CompletableFuture<AppendEntriesReplyProto> begin(
-      AppendEntriesRequestProto request, long leaderEnd) throws IOException {
+  private CompletableFuture<AppendEntriesReplyProto> startAppend(
+      AppendEntriesRequestProto request, long leaderLastIndex) throws IOException {
     return replica
         .append(request)
         .thenApply(
             reply -> {
               if (reply.getResult() == AppendResult.SUCCESS) {
-                replica.onLeaderContact(leaderEnd);
+                replica.onLeaderContact(leaderLastIndex);
               }
               return reply;
             });
   }
 
   /**
-   * Appends the entries of a leader on another machine, after those that came before. Waits until
-   * they are forced. Heartbeats do not wait.
+   * Appends entries from a remote leader after earlier appends have finished, and blocks until they
+   * are fsynced. Heartbeats bypass the gate.
    */
-  public AppendEntriesReplyProto appendInTurn(AppendEntriesRequestProto request, long leaderEnd)
-      throws IOException {
+  public AppendEntriesReplyProto appendSerially(
+      AppendEntriesRequestProto request, long leaderLastIndex) throws IOException {
     try {
       return request.getEntriesCount() == 0
-          ? Replies.await(begin(request, leaderEnd))
-          : gate.pass(() -> begin(request, leaderEnd));
+          ? Replies.await(startAppend(request, leaderLastIndex))
+          : gate.execute(() -> startAppend(request, leaderLastIndex));
     } catch (Error e) {
-      replica.fail("taking entries of a leader failed", e);
+      replica.fail("failed to append entries from the leader", e);
       throw e;
     }
   }
 
   /**
-   * Lets a heartbeat go unsent that would tell the replica nothing new. Its election timer starts
-   * again, as after a heartbeat.
+   * Resets the replica's election timer directly, in place of a heartbeat that would carry no new
+   * information.
    *
-   * @return false if the replica does not follow in this term at this commit index, and needs a
-   *     real heartbeat
+   * @return false if a real heartbeat is needed, because the replica is not a follower with the
+   *     given term and commit index
    */
-  boolean skipHeartbeat(long term, long commitIndex) {
+  boolean trySkipHeartbeat(long term, long commitIndex) {
     RaftServer.Division division = replica.division();
-    boolean knowsAll =
+    boolean isUpToDate =
         isOpen()
             && division.getInfo().isFollower()
             && division.getInfo().getLeaderId() != null
             && division.getInfo().getCurrentTerm() == term
             && division.getRaftLog().getLastCommittedIndex() == commitIndex;
-    if (knowsAll) {
-      ElectionTimer.RATIS.restart(division);
+    if (isUpToDate) {
+      ElectionTimer.INSTANCE.reset(division);
     }
-    return knowsAll;
+    return isUpToDate;
   }
 
   @Override
   public boolean isOpen() {
-    return end.reaches(group, this);
+    return endpoint.isReachable(group, this);
   }
 
   @Override
-  public boolean isDistant() {
+  public boolean isRemote() {
     return false;
   }
 
@@ -117,30 +118,33 @@ public final class LocalReplica implements ReplicaLink {
     gate.close();
   }
 
-  /** The private method with which Ratis restarts a follower's election timer, and its argument. */
-  private record ElectionTimer(Method update, Object cause) {
-    static final ElectionTimer RATIS = find();
+  /** Reflective access to the private Ratis method that resets a follower's election timer. */
+  private record ElectionTimer(Method updateMethod, Object updateType) {
+    static final ElectionTimer INSTANCE = find();
 
     private static ElectionTimer find() {
       try {
-        String place = "org.apache.ratis.server.impl.";
-        Class<?> causes = Class.forName(place + "FollowerState$UpdateType");
-        Method update =
-            Class.forName(place + "RaftServerImpl").getDeclaredMethod("updateLastRpcTime", causes);
-        Field vote = causes.getField("REQUEST_VOTE"); // this cause changes nothing but the time
-        update.setAccessible(true);
-        vote.setAccessible(true);
-        return new ElectionTimer(update, vote.get(null));
+        String packagePrefix = "org.apache.ratis.server.impl.";
+        Class<?> updateTypeClass = Class.forName(packagePrefix + "FollowerState$UpdateType");
+        Method updateMethod =
+            Class.forName(packagePrefix + "RaftServerImpl")
+                .getDeclaredMethod("updateLastRpcTime", updateTypeClass);
+        Field requestVoteField =
+            updateTypeClass.getField("REQUEST_VOTE"); // This type only updates the timestamp.
+        updateMethod.setAccessible(true);
+        requestVoteField.setAccessible(true);
+        return new ElectionTimer(updateMethod, requestVoteField.get(null));
       } catch (ReflectiveOperationException e) {
-        throw new IllegalStateException("this version of Ratis has another election timer", e);
+        throw new IllegalStateException(
+            "unsupported Ratis version: cannot access the election timer", e);
       }
     }
 
-    void restart(RaftServer.Division follower) {
+    void reset(RaftServer.Division follower) {
       try {
-        update.invoke(follower, cause);
+        updateMethod.invoke(follower, updateType);
       } catch (ReflectiveOperationException e) {
-        throw new IllegalStateException("election timer not restarted", e);
+        throw new IllegalStateException("failed to reset the election timer", e);
       }
     }
   }

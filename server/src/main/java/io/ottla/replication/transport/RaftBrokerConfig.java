@@ -6,17 +6,17 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 
 /**
- * The configuration of one broker: its directory, its network and its settings. Immutable.
+ * The replication configuration of one broker. Immutable.
  *
- * @param brokerId unique in its cluster
- * @param directory the broker's directory; this layer owns {@code raft/}, {@code checkpoints/} and
- *     {@code rebuild/} below it
+ * @param brokerId unique within the cluster
+ * @param directory the broker directory, in which this layer owns {@code raft/}, {@code
+ *     checkpoints/} and {@code rebuild/}
  * @param network the network of the broker's cluster
- * @param disk the disk for checkpoints and rebuilds; Ratis writes the journal itself
- * @param clock the clock that gives entries their append time
- * @param settings limits and time-outs
- * @param known whether this broker has been a member before. Then a missing journal means a lost
- *     disk, which is rebuilt from the others, and never a fresh start
+ * @param disk used for checkpoints and rebuilds; Ratis writes the journal directly
+ * @param clock the source of append timestamps
+ * @param settings limits and timeouts
+ * @param isExistingMember whether this broker has been a member before. If so, a missing journal
+ *     indicates data loss and triggers a rebuild instead of starting an empty replica
  */
 public record RaftBrokerConfig(
     int brokerId,
@@ -25,4 +25,4 @@ public record RaftBrokerConfig(
     Disk disk,
     InstantSource clock,
     ReplicationSettings settings,
-    boolean known) {}
+    boolean isExistingMember) {}

@@ -13,13 +13,13 @@ import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
-/** All Ratis settings in one place, with their reasons. Stateless. */
+/** Builds the Ratis configuration and documents the reason for each setting. Stateless. */
 public final class RaftSettings {
   /**
-   * The size of the largest entry. A larger entry makes the leader step down, again at every retry.
-   * So sizes are checked before an entry is submitted.
+   * Maximum size of an entry. A larger entry makes the leader step down on every attempt, so the
+   * size is checked before submission.
    */
-  static final int ENTRY_LIMIT_BYTES = JournalScan.ENTRY_LIMIT_BYTES;
+  static final int MAX_ENTRY_BYTES = JournalScan.MAX_ENTRY_BYTES;
 
   private RaftSettings() {}
 
@@ -27,85 +27,90 @@ public final class RaftSettings {
     RaftProperties properties = new RaftProperties();
     properties.set(RaftConfigKeys.Rpc.TYPE_KEY, LinkRpcType.class.getName());
     setStorage(properties, raftDirectory);
-    setJournal(properties, settings);
-    setTimes(properties, settings);
-    setThreads(properties);
+    configureJournal(properties, settings);
+    configureTimeouts(properties, settings);
+    configureThreadPools(properties);
     return properties;
   }
 
-  /** Sets the directory of the journals. Ratis' default is a temporary directory. */
+  /** Sets the storage directory for the journals. The Ratis default is a temporary directory. */
   public static void setStorage(RaftProperties properties, Path raftDirectory) {
     RaftServerConfigKeys.setStorageDir(properties, List.<File>of(raftDirectory.toFile()));
   }
 
-  private static void setJournal(RaftProperties properties, ReplicationSettings settings) {
-    // With the default, a torn tail keeps the group from starting. JournalScan finds real damage
-    // before that.
+  private static void configureJournal(RaftProperties properties, ReplicationSettings settings) {
+    // With the default policy, a torn tail prevents startup. JournalScan detects real corruption
+    // beforehand.
     RaftServerConfigKeys.Log.setCorruptionPolicy(
         properties, RaftServerConfigKeys.Log.CorruptionPolicy.WARN_AND_RETURN);
-    // Otherwise, one dead follower stops purging for ever. We decide what followers still need.
+    // Otherwise one dead follower blocks purging forever. ReplicaCheckpoints decides what to retain
+    // for followers.
     RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(properties, true);
-    // Checkpoints say when to purge. A gap in entries could keep a gigabyte of large ones.
+    // Checkpoints drive purging. A purge gap counted in entries could retain a gigabyte of large
+    // entries.
     RaftServerConfigKeys.Log.setPurgeGap(properties, 1);
     RaftServerConfigKeys.Log.setPurgePreservationLogNum(properties, 0);
-    // Checkpoints have their own trigger: Ratis' trigger only counts entries, and never fires when
-    // quiet.
+    // Checkpoints have their own trigger. The Ratis trigger only counts entries, so it never fires
+    // in an idle group.
     RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(properties, false);
     RaftServerConfigKeys.Snapshot.setCreationGap(properties, 1);
-    // Otherwise every commit appends and forces one more entry.
+    // Otherwise every commit appends and fsyncs an extra metadata entry.
     RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
     // The default waits a millisecond before every append.
     RaftServerConfigKeys.Log.Appender.setWaitTimeMin(properties, TimeDuration.ZERO);
     RaftServerConfigKeys.Log.Appender.setBufferByteLimit(
-        properties, SizeInBytes.valueOf(ENTRY_LIMIT_BYTES));
-    // Direct memory of every replica; must hold one entry.
+        properties, SizeInBytes.valueOf(MAX_ENTRY_BYTES));
+    // Allocated in direct memory for each replica. Must fit the largest entry.
     RaftServerConfigKeys.Log.setWriteBufferSize(
-        properties, SizeInBytes.valueOf(ENTRY_LIMIT_BYTES + 64 * 1024));
+        properties, SizeInBytes.valueOf(MAX_ENTRY_BYTES + 64 * 1024));
     RaftServerConfigKeys.Log.setSegmentSizeMax(
         properties, SizeInBytes.valueOf(settings.journalSegmentBytes()));
     RaftServerConfigKeys.Log.setPreallocatedSize(
         properties, SizeInBytes.valueOf(settings.journalPreallocateBytes()));
-    // Heap: no entries of closed files stay in memory once all members have them.
+    // Save heap by evicting closed segments from the cache once all members have their entries.
     RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, 0);
     RaftServerConfigKeys.Log.setSegmentCacheSizeMax(properties, SizeInBytes.valueOf("32MB"));
-    // Group commit: everything that waits shares one force.
+    // Group commit: all queued entries share one fsync.
     RaftServerConfigKeys.Log.setForceSyncNum(properties, 1024);
-    // A full queue blocks under the replica's lock. The write limit refuses entries cleanly before
-    // that.
+    // A full queue blocks while holding the replica's lock. The lower write limit rejects proposals
+    // before that happens.
     RaftServerConfigKeys.Log.setQueueByteLimit(properties, SizeInBytes.valueOf("96MB"));
     RaftServerConfigKeys.Write.setByteLimit(properties, SizeInBytes.valueOf("48MB"));
-    // A thread that appends to a full queue holds the journal's lock for as long as the disk hangs.
-    // The other brokers read that journal before each vote, and need not wait for the lock.
+    // A thread that appends to a full queue holds the journal lock for as long as the disk hangs.
+    // Other brokers read this journal before each vote and must not block on that lock.
     RaftServerConfigKeys.Log.setReadLockEnabled(properties, false);
-    // async-flush and unsafe-flush stay off for ever: they mark entries durable that are not. One
-    // request per follower is in flight, so nothing has to be put in order. This saves a thread
-    // switch.
+    // Never enable async-flush or unsafe-flush: they report entries as durable before they are.
+    // Only one request per follower is in flight, so appends need no ordering, which saves a
+    // context switch.
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
-    // Snapshots are never installed: we rebuild a replica that is behind the purge.
+    // A replica that needs purged entries is rebuilt instead of receiving a snapshot.
     RaftServerConfigKeys.Log.Appender.setInstallSnapshotEnabled(properties, false);
   }
 
-  private static void setTimes(RaftProperties properties, ReplicationSettings settings) {
-    RaftServerConfigKeys.Rpc.setTimeoutMin(properties, time(settings.electionTimeoutMin()));
-    RaftServerConfigKeys.Rpc.setTimeoutMax(properties, time(settings.electionTimeoutMax()));
+  private static void configureTimeouts(RaftProperties properties, ReplicationSettings settings) {
+    RaftServerConfigKeys.Rpc.setTimeoutMin(
+        properties, toTimeDuration(settings.electionTimeoutMin()));
+    RaftServerConfigKeys.Rpc.setTimeoutMax(
+        properties, toTimeDuration(settings.electionTimeoutMax()));
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(
-        properties, time(settings.firstElectionTimeoutMin()));
+        properties, toTimeDuration(settings.firstElectionTimeoutMin()));
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
-        properties, time(settings.firstElectionTimeoutMax()));
+        properties, toTimeDuration(settings.firstElectionTimeoutMax()));
     RaftServerConfigKeys.Rpc.setRequestTimeout(properties, seconds(10));
     RaftServerConfigKeys.Rpc.setSlownessTimeout(properties, seconds(60));
-    // A leader that has lost its majority often has the longest journal, so nobody else can win.
-    // It stands again like any follower. Pre-votes keep it from disturbing a successor.
+    // A leader that has lost its majority often has the longest journal, so no other member can
+    // win. Let it become a candidate again as quickly as any follower. Pre-vote prevents it from
+    // disrupting a successor.
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
-        properties, time(settings.electionTimeoutMin()));
-    // This only costs heap: our own state recognizes duplicates, never this cache.
+        properties, toTimeDuration(settings.electionTimeoutMin()));
+    // The retry cache only wastes heap, because the state machines do their own deduplication.
     RaftServerConfigKeys.RetryCache.setExpiryTime(properties, seconds(5));
-    // A process that was paused must not close its servers.
+    // Do not close the server after a process pause.
     RaftServerConfigKeys.setCloseThreshold(properties, TimeDuration.valueOf(365, TimeUnit.DAYS));
   }
 
-  private static void setThreads(RaftProperties properties) {
-    // Cached pools with small bounds: a broker holds few groups, and each hop is short.
+  private static void configureThreadPools(RaftProperties properties) {
+    // Small cached pools suffice: a broker hosts few groups, and the tasks are short.
     RaftServerConfigKeys.ThreadPool.setServerCached(properties, true);
     RaftServerConfigKeys.ThreadPool.setServerSize(properties, 4);
     RaftServerConfigKeys.ThreadPool.setClientCached(properties, true);
@@ -114,7 +119,7 @@ public final class RaftSettings {
     RaftServerConfigKeys.ThreadPool.setProxySize(properties, 4);
   }
 
-  private static TimeDuration time(Duration duration) {
+  private static TimeDuration toTimeDuration(Duration duration) {
     return TimeDuration.valueOf(duration.toMillis(), TimeUnit.MILLISECONDS);
   }
 

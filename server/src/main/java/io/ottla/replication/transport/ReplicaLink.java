@@ -5,33 +5,32 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 
 /**
- * The link from a leader to one follower's replica, for as long as that replica takes part.
- * Thread-safe.
+ * A leader's link to one follower replica, valid while that replica is running. Thread-safe.
  *
- * <p>A link may lose a request or its reply. It never makes up a reply, and all its replies come
- * from the same replica: what was rebuilt since has another link.
+ * <p>A link may lose a request or reply, but never fabricates a reply. All replies come from the
+ * same replica instance; a rebuilt replica requires a new link.
  */
 public interface ReplicaLink {
-  /** The lane of a request. Each lane has at most one request in flight. */
+  /** An independent request channel. Each lane has at most one request in flight. */
   enum Lane {
-    /** For entries, and for everything while no entry is in flight. */
+    /** Carries entries, and also heartbeats while no entries are in flight. */
     ENTRIES,
-    /** For empty requests that must not wait behind entries. */
-    BESIDE
+    /** Carries heartbeats that must not wait for in-flight entries. */
+    HEARTBEATS
   }
 
   /**
-   * Sends entries or a heartbeat. Never waits for another machine.
+   * Sends entries or a heartbeat. Never blocks on the network.
    *
-   * @param leaderEnd the index of the leader's last entry. When the replica accepts the request, it
-   *     learns this number, too
+   * @param leaderLastIndex the index of the leader's last entry, which the replica uses as its
+   *     catch-up target if it accepts the request
    */
   CompletableFuture<AppendEntriesReplyProto> append(
-      AppendEntriesRequestProto request, long leaderEnd, Lane lane);
+      AppendEntriesRequestProto request, long leaderLastIndex, Lane lane);
 
-  /** Returns whether replies over this link still count. Once they do not, they never will. */
+  /** Returns whether replies on this link are still valid. A closed link never reopens. */
   boolean isOpen();
 
-  /** Returns whether the replica is on another machine. */
-  boolean isDistant();
+  /** Returns whether the replica is on another node. */
+  boolean isRemote();
 }

@@ -7,36 +7,38 @@ import java.nio.ByteBuffer;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /**
- * Another broker's newest checkpoint, kept whole while a replica is rebuilt from it. One owner at a
- * time. Closing the source releases the checkpoint.
+ * Another broker's latest checkpoint and its files, pinned while a replica is rebuilt from them.
+ * Closing the source unpins the checkpoint. Not thread-safe.
  */
 public interface ReplicaSource extends AutoCloseable {
   /**
-   * The least content of a checkpoint that may take a replica's place. Immutable.
+   * The condition that a checkpoint must satisfy to replace a replica. Immutable.
    *
-   * <p>Leaders count on everything that the replica has acked. So each entry of its journal that
-   * was or will be committed must be in the checkpoint. Let the journal end at entry (t, i) and the
-   * checkpoint at (T, c). The last entry of a checkpoint is committed, and so are all entries
-   * before it, because they were applied. Let X be an entry of the journal, at index j ≤ i of term
-   * s ≤ t, that is committed at some time.
+   * <p>Leaders rely on everything that the replica has acked, so the checkpoint must cover every
+   * entry in the replica's journal that is or will be committed. Let the journal end at term t and
+   * index i, and the checkpoint at term T and index c. All entries up to (T, c) have been applied
+   * and are therefore committed. Let X be a journal entry with index j ≤ i and term s ≤ t that is
+   * eventually committed.
    *
    * <ul>
-   *   <li>If c ≥ i, then j ≤ c, and at each index there is only one committed entry: X is in the
-   *       checkpoint.
-   *   <li>If T &gt; t, then T &gt; s. Terms never fall along the committed entries, and (T, c) is
-   *       one of them: j &lt; c, and X is in the checkpoint.
+   *   <li>If c ≥ i, then j ≤ c. Only one entry is ever committed at an index, so the checkpoint
+   *       covers X.
+   *   <li>If T &gt; t, then T &gt; s. Terms never decrease along the committed entries, which
+   *       include (T, c), so j &lt; c and the checkpoint covers X.
    * </ul>
    *
-   * Nothing else is required: it does not matter who leads, or whether that leader is ready. A
-   * replica whose journal is gone may have acked more than is known. Then only a ready leader can
-   * tell which of its acks were counted, and only after it has proven that it still leads. All
-   * entries of older terms are committed and applied there. Of its own term, the leader counts the
-   * entries that it knows to match.
+   * <p>Either condition is sufficient, regardless of which member is the leader or whether it is
+   * ready.
    *
-   * @param journalEnd the last entry that the replica can have acked, as far as is known
-   * @param lost whether the replica can have acked more than that
+   * <p>A replica that has lost its journal may have acked more than is known. Only a ready leader
+   * can then determine which of those acks were counted, and only after confirming its leadership.
+   * It has committed and applied all entries of earlier terms, and its match indexes bound the acks
+   * counted in its own term.
+   *
+   * @param journalEnd the last known entry that the replica may have acked
+   * @param mayHaveAckedMore whether the replica may also have acked later entries
    */
-  record Needed(TermIndex journalEnd, boolean lost) {
+  record Requirement(TermIndex journalEnd, boolean mayHaveAckedMore) {
     public boolean isMetBy(TermIndex checkpoint) {
       return checkpoint.getIndex() >= journalEnd.getIndex()
           || checkpoint.getTerm() > journalEnd.getTerm();
@@ -45,15 +47,15 @@ public interface ReplicaSource extends AutoCloseable {
 
   Checkpoint checkpoint();
 
-  /** The id of the broker that holds the checkpoint. */
+  /** Returns the id of the broker that holds the checkpoint. */
   int brokerId();
 
   /**
-   * Reads a file that the checkpoint names.
+   * Reads from a file that the checkpoint references.
    *
-   * @return the bytes read, 0 at the end
-   * @throws java.nio.file.NoSuchFileException if the file is gone; a newer checkpoint must then be
-   *     taken
+   * @return the number of bytes read, or 0 at the end of the file
+   * @throws java.nio.file.NoSuchFileException if the file has been deleted, in which case the
+   *     caller must start over with a newer checkpoint
    */
   int read(PinnedFile file, ByteBuffer target, long positionBytes) throws IOException;
 

@@ -4,17 +4,20 @@ import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
-/** Waiting for what the engine replies later. Stateless. */
+/** Waits for asynchronous Ratis replies. Stateless. */
 final class Replies {
   private Replies() {}
 
-  /** Returns the reply, or throws the failure in place of one as an {@code IOException}. */
+  /**
+   * Blocks until the reply arrives. Failures other than an {@code Error} are thrown as an {@code
+   * IOException}.
+   */
   static <T> T await(CompletableFuture<T> reply) throws IOException {
     try {
       return reply.get();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IOException("interrupted before the reply", e);
+      throw new IOException("interrupted while waiting for the reply", e);
     } catch (ExecutionException e) {
       if (e.getCause() instanceof Error error) {
         throw error;

@@ -9,9 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs tasks after 5 to 10 milliseconds. A task that comes alone runs after 5. Others wait for the
- * next run, so that hundreds of tasks in a second need few timers. Thread-safe; the tasks must not
- * block.
+ * Runs tasks after a delay of 5 to 10 milliseconds. A task submitted while the scheduler is idle
+ * runs after 5 milliseconds. Later tasks are batched into the following run, so that hundreds of
+ * tasks per second need few timers. Thread-safe. Tasks must not block.
  */
 final class ShortDelayScheduler implements Executor {
   private static final Logger LOG = LoggerFactory.getLogger(ShortDelayScheduler.class);
@@ -19,50 +19,52 @@ final class ShortDelayScheduler implements Executor {
   private final Executor timer =
       CompletableFuture.delayedExecutor(5, TimeUnit.MILLISECONDS, Thread::startVirtualThread);
 
-  /** What the timer runs next; empty while no timer is set. Guarded by this, as all below. */
-  private List<Runnable> next = new ArrayList<>();
+  /**
+   * The tasks for the pending timer, or empty if none is pending. Both batches are guarded by this.
+   */
+  private List<Runnable> nextBatch = new ArrayList<>();
 
-  private List<Runnable> afterNext = new ArrayList<>();
+  private List<Runnable> followingBatch = new ArrayList<>();
 
   @Override
   public void execute(Runnable task) {
     synchronized (this) {
-      if (!next.isEmpty()) {
-        afterNext.add(task);
+      if (!nextBatch.isEmpty()) {
+        followingBatch.add(task);
         return;
       }
-      next.add(task);
+      nextBatch.add(task);
     }
-    setTimer();
+    startTimer();
   }
 
-  /** Runs the tasks at once if there is no memory or thread for a timer. */
-  private void setTimer() {
+  /** Starts the timer, or runs the batch immediately if there is no memory or thread for one. */
+  private void startTimer() {
     try {
-      timer.execute(this::run);
+      timer.execute(this::runBatch);
     } catch (RuntimeException | Error e) {
-      LOG.warn("no timer", e);
-      run();
+      LOG.warn("failed to start timer, running tasks immediately", e);
+      runBatch();
     }
   }
 
-  private void run() {
-    List<Runnable> due;
-    boolean goesOn;
+  private void runBatch() {
+    List<Runnable> dueTasks;
+    boolean hasMoreTasks;
     synchronized (this) {
-      due = next;
-      next = afterNext;
-      afterNext = new ArrayList<>();
-      goesOn = !next.isEmpty();
+      dueTasks = nextBatch;
+      nextBatch = followingBatch;
+      followingBatch = new ArrayList<>();
+      hasMoreTasks = !nextBatch.isEmpty();
     }
-    if (goesOn) {
-      setTimer();
+    if (hasMoreTasks) {
+      startTimer();
     }
-    for (Runnable task : due) {
+    for (Runnable task : dueTasks) {
       try {
         task.run();
       } catch (RuntimeException | Error e) {
-        LOG.error("a planned task failed", e);
+        LOG.error("scheduled task failed", e);
       }
     }
   }

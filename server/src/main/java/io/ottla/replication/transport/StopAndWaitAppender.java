@@ -26,136 +26,146 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends a leader's entries to one follower, with one request in flight. Entries that gather
- * meanwhile go together in the next request. Thread-safe.
+ * Replicates a leader's entries to one follower, with one request in flight. Entries that
+ * accumulate in the meantime are batched into the next request. For a remote follower, a {@link
+ * HeartbeatSender} sends heartbeats in parallel. Thread-safe.
  *
- * <p>Always true: a reply counts only for the request that it answers, and only while its link is
- * open. A request without a reply is sent again over a new link. {@link HeartbeatSender} go beside
- * the entries to followers on other machines.
+ * <p>Invariant: a reply applies only to its own request, and only while its link is open. A request
+ * that gets no reply is resent over a new link.
+ *
+ * <p>If the follower's next entry has been purged, the leader requests a rebuild instead of sending
+ * a snapshot. The follower continues to receive heartbeats, and its replies count toward the
+ * leader's majority.
  *
  * <h2>Threads</h2>
  *
- * If the follower is in this process, the thread that submitted an entry hands it to the follower's
- * journal itself. The thread that forced the entry there handles the reply. Compared with Ratis'
- * own appender, this saves six thread switches a round.
+ * For a local follower, the thread that submits an entry passes it directly to the follower's
+ * journal, and the thread that fsyncs it there handles the reply. This saves six context switches
+ * per proposal compared with the Ratis appender.
  *
- * <p>A thread of the appender's own sends heartbeats and retries, and sleeps otherwise. It takes
- * over where the caller holds the division's lock, since calling another server under that lock
- * could dead-lock. This thread is never interrupted, because it may be inside the follower's file
- * I/O.
- *
- * <p>A follower whose next entry is purged here is not sent a snapshot, but is told to rebuild.
- * Meanwhile, the follower gets heartbeats, and its replies count for the leader's majority.
+ * <p>A dedicated appender thread sends heartbeats and retries. It also takes over when the caller
+ * holds the division lock, since calling another server under that lock could deadlock. It is never
+ * interrupted, because it may be performing the follower's file I/O.
  */
 final class StopAndWaitAppender extends EntryAppender {
   private static final Logger LOG = LoggerFactory.getLogger(StopAndWaitAppender.class);
-  private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long RETRY_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
   private static final long MAX_WAIT_MS = 250;
   private static final long IN_FLIGHT_CHECK_MS = 50;
-  private static final long IN_STEP_ENTRIES = 16;
+  private static final long MAX_INLINE_LAG_ENTRIES = 16;
 
-  private final LinkRpc own;
+  private final LinkRpc localEndpoint;
   private final RaftGroupId group;
-  private final AtomicReference<@Nullable Sending> inFlight = new AtomicReference<>();
-  private volatile boolean heartbeatWanted;
+  private final AtomicReference<@Nullable InFlightRequest> inFlight = new AtomicReference<>();
+  private volatile boolean heartbeatRequested;
   private volatile boolean stopped;
   private volatile @Nullable Thread thread;
   private volatile long retryAtNanos = System.nanoTime();
 
   /**
-   * The replica whose own claim about its next entry was tried. Written by the thread that handles
-   * a reply.
+   * The link on which the follower's next-index hint has already been tried. Written by the thread
+   * that handles a reply.
    */
-  private volatile @Nullable ReplicaLink believed;
+  private volatile @Nullable ReplicaLink hintTriedOnLink;
 
-  /** The last entry that the follower has forced, as it said itself in this reign; -1 at first. */
-  private volatile long forcedThere = RaftLog.INVALID_LOG_INDEX;
+  /** The last index that the follower has acked as fsynced in this term; initially -1. */
+  private volatile long followerDurableIndex = RaftLog.INVALID_LOG_INDEX;
 
-  /** The link that was used last; null at first. Written by the thread that builds a request. */
+  /** The most recently used link; initially null. Written by the thread that builds a request. */
   private volatile @Nullable ReplicaLink link;
 
-  /** The index of the entry with which the leader begins its term. */
-  private final long firstOfReign;
+  /** The index of the first entry of the leader's term. */
+  private final long firstIndexOfTerm;
 
-  private volatile boolean hasCommitted;
-  private final Runnable asker = this::prove;
-  private final HeartbeatSender notices;
+  private volatile boolean hasCommittedInTerm;
+  private final Runnable heartbeatTrigger = this::sendConfirmationHeartbeat;
+  private final HeartbeatSender heartbeatSender;
   private final Backlog backlog;
 
   StopAndWaitAppender(
-      LinkRpc own, RaftServer.Division division, LeaderState leaderState, FollowerInfo follower) {
+      LinkRpc localEndpoint,
+      RaftServer.Division division,
+      LeaderState leaderState,
+      FollowerInfo follower) {
     super(division, leaderState, follower);
-    this.own = own;
+    this.localEndpoint = localEndpoint;
     this.group = division.getGroup().getGroupId();
-    this.firstOfReign = follower.getNextIndex();
-    this.notices = new HeartbeatSender(this);
+    this.firstIndexOfTerm = follower.getNextIndex();
+    this.heartbeatSender = new HeartbeatSender(this);
     this.backlog = new Backlog(this);
   }
 
-  /** The request in flight: an {@link AppendAttempt}, or {@link #BUILDING} before there is one. */
-  private interface Sending {}
+  /**
+   * The in-flight request: an {@link AppendAttempt}, or {@link #BUILDING} while one is being built.
+   */
+  private interface InFlightRequest {}
 
-  /** Marks that a thread is building the next request. */
-  private static final Sending BUILDING = new Sending() {};
+  /** Reserves the in-flight slot while a thread builds the next request. */
+  private static final InFlightRequest BUILDING = new InFlightRequest() {};
 
-  /** One request. It is settled exactly once, by its reply or because the follower is gone. */
-  private static final class AppendAttempt implements Sending {
+  /**
+   * A single request. Completed exactly once, by its reply or when the follower becomes
+   * unreachable.
+   */
+  private static final class AppendAttempt implements InFlightRequest {
     final ReplicaLink link;
     final AppendEntriesRequestProto request;
 
-    /** The last entry that the follower had forced before. */
-    final long forcedBefore;
+    /** The last index that the follower had acked as fsynced when this request was built. */
+    final long durableIndexAtSend;
 
     final Timestamp sentAt = Timestamp.currentTime();
     final long sentNanos = System.nanoTime();
-    final AtomicBoolean settled = new AtomicBoolean();
+    final AtomicBoolean completed = new AtomicBoolean();
 
-    AppendAttempt(ReplicaLink link, AppendEntriesRequestProto request, long forcedBefore) {
+    AppendAttempt(ReplicaLink link, AppendEntriesRequestProto request, long durableIndexAtSend) {
       this.link = link;
       this.request = request;
-      this.forcedBefore = forcedBefore;
+      this.durableIndexAtSend = durableIndexAtSend;
     }
   }
 
   @Override
   public void start() {
     thread = Thread.ofPlatform().daemon().name(signal.toString()).start(this::run);
-    leader().proof().add(asker);
+    leader().leadershipConfirmation().addHeartbeatTrigger(heartbeatTrigger);
   }
 
   @Override
   public void run() {
     while (isRunning()) {
       try {
-        lookAfterWhatIsInFlight();
-        if (skipsHeartbeat()) {
+        checkInFlightRequest();
+        if (trySkipHeartbeat()) {
           follower.updateLastRpcResponseTime();
-          LockSupport.parkNanos(this, untilIdleHeartbeatNanos());
+          LockSupport.parkNanos(this, nanosUntilIdleHeartbeat());
         } else {
-          sendWhatIsDue();
+          sendIfDue();
           leaderState.checkHealth(follower);
           LockSupport.parkNanos(this, TimeUnit.MILLISECONDS.toNanos(waitMs()));
         }
       } catch (Throwable e) {
-        LOG.warn("appender failed, goes on: follower={}", follower.getName(), e);
-        retryAtNanos = System.nanoTime() + RETRY_NANOS;
+        LOG.warn("appender failed, retrying: follower={}", follower.getName(), e);
+        retryAtNanos = System.nanoTime() + RETRY_BACKOFF_NANOS;
         failIfError(leader(), e);
       }
     }
   }
 
   /**
-   * Skips the heartbeat of an idle cluster, if the follower is in this process and has everything.
-   * This keeps both ends' timers from running out. It commits nothing, and proves no lead.
+   * Skips the heartbeat if the cluster is idle and the follower is local and up to date. The timers
+   * on both sides are reset instead, which neither commits entries nor confirms leadership.
+   *
+   * @return whether the heartbeat was skipped
    */
-  private boolean skipsHeartbeat() {
-    return own.network().activity().isIdle()
-        && !heartbeatWanted
+  private boolean trySkipHeartbeat() {
+    return localEndpoint.network().idleTracker().isIdle()
+        && !heartbeatRequested
         && !hasAppendEntries()
         && inFlight.get() == null
-        && own.isConnected()
+        && localEndpoint.isConnected()
         && link instanceof LocalReplica local
-        && local.skipHeartbeat(
+        && local.trySkipHeartbeat(
             division.getInfo().getCurrentTerm(), getRaftLog().getLastCommittedIndex());
   }
 
@@ -164,16 +174,16 @@ final class StopAndWaitAppender extends EntryAppender {
   }
 
   /**
-   * Fails the replica's broker if this is an {@code Error}. The replica may then be between two
-   * steps, so only a new start may judge it.
+   * Fails the replica's broker on an {@code Error}, which may have left the replica inconsistent.
+   * It cannot be trusted until a restart has validated it.
    */
   private void failIfError(GroupReplica replica, Throwable e) {
     if (e instanceof Error) {
-      replica.fail("sending entries to " + follower.getName() + " failed", e);
+      replica.fail("failed to send entries to " + follower.getName(), e);
     }
   }
 
-  private void wake() {
+  private void wakeUp() {
     LockSupport.unpark(thread);
   }
 
@@ -187,32 +197,33 @@ final class StopAndWaitAppender extends EntryAppender {
   }
 
   /**
-   * Checks whether the request in flight can still be answered. A follower that left the network
-   * never answers. Nor does a closed replica, because Ratis drops what its journal still had to
-   * force.
+   * Fails the in-flight request if it can no longer get a reply. A follower that has left the
+   * network never replies. Neither does a closed replica, because Ratis drops appends that were
+   * awaiting an fsync.
    *
-   * <p>A follower that is present and still forces counts as heard. Slow disks do not cut a leader
-   * off, since no other leader would be quicker. The {@code StallMonitor} handles replicas that
-   * have stalled for good. A follower on another machine must answer heartbeats to count.
+   * <p>A connected local follower that is still fsyncing is treated as responsive. A slow disk
+   * should not depose the leader, since no other leader would be faster; {@code StallMonitor}
+   * handles permanent stalls. A remote follower must reply to heartbeats to be considered
+   * responsive.
    */
-  private void lookAfterWhatIsInFlight() {
+  private void checkInFlightRequest() {
     if (!(inFlight.get() instanceof AppendAttempt attempt)) {
       return;
     }
     if (!isReachable(attempt)) {
-      settle(attempt, null, new IOException("connection lost"));
-    } else if (!attempt.link.isDistant()) {
+      complete(attempt, null, new IOException("connection lost"));
+    } else if (!attempt.link.isRemote()) {
       follower.updateLastRpcResponseTime();
     } else if (getHeartbeatWaitTimeMs() <= 0) {
-      notices.send(attempt.link);
+      heartbeatSender.sendIfIdle(attempt.link);
     }
   }
 
   private boolean isReachable(AppendAttempt attempt) {
-    return own.isConnected() && attempt.link.isOpen();
+    return localEndpoint.isConnected() && attempt.link.isOpen();
   }
 
-  private void sendWhatIsDue() {
+  private void sendIfDue() {
     while (isRunning()
         && shouldSendAppendEntries()
         && System.nanoTime() - retryAtNanos >= 0
@@ -221,12 +232,14 @@ final class StopAndWaitAppender extends EntryAppender {
       try {
         attempt =
             new AppendAttempt(
-                link(), newAppendEntriesRequest(CallId.getAndIncrement(), false), forcedThere);
+                ensureLink(),
+                newAppendEntriesRequest(CallId.getAndIncrement(), false),
+                followerDurableIndex);
       } catch (Throwable e) {
-        retryAtNanos = System.nanoTime() + RETRY_NANOS;
+        retryAtNanos = System.nanoTime() + RETRY_BACKOFF_NANOS;
         inFlight.set(null);
-        wake();
-        LOG.debug("cannot send: follower={}", follower.getName(), e);
+        wakeUp();
+        LOG.debug("failed to prepare append request: follower={}", follower.getName(), e);
         failIfError(leader(), e);
         return;
       }
@@ -235,73 +248,74 @@ final class StopAndWaitAppender extends EntryAppender {
     }
   }
 
-  private ReplicaLink link() throws IOException {
-    ReplicaLink now = link;
-    if (now == null || !now.isOpen() || !own.isConnected()) {
-      now = own.peer(follower.getId()).link(group);
-      link = now;
+  private ReplicaLink ensureLink() throws IOException {
+    ReplicaLink current = link;
+    if (current == null || !current.isOpen() || !localEndpoint.isConnected()) {
+      current = localEndpoint.peer(follower.getId()).link(group);
+      link = current;
     }
-    return now;
+    return current;
   }
 
   private void send(AppendAttempt attempt) {
-    heartbeatWanted = false;
+    heartbeatRequested = false;
     follower.updateLastRpcSendTime(attempt.request.getEntriesCount() == 0);
-    notices.toldAnyway(attempt.request.getLeaderCommit());
+    heartbeatSender.recordSentCommitIndex(attempt.request.getLeaderCommit());
     var _ =
         attempt
             .link
             .append(attempt.request, getRaftLog().getNextIndex() - 1, ReplicaLink.Lane.ENTRIES)
-            .whenComplete((reply, failure) -> settle(attempt, reply, failure));
+            .whenComplete((reply, failure) -> complete(attempt, reply, failure));
   }
 
-  /** Settles a request by its reply, or by the failure in place of one. */
-  private void settle(
+  /** Completes a request with its reply or failure. */
+  private void complete(
       AppendAttempt attempt, @Nullable AppendEntriesReplyProto reply, @Nullable Throwable failure) {
-    if (!attempt.settled.compareAndSet(false, true)) {
+    if (!attempt.completed.compareAndSet(false, true)) {
       return;
     }
-    boolean goOn = false;
+    boolean accepted = false;
     try {
-      // A broker that has left the network gets no replies. Replies of a closed replica do not
-      // count, because a rebuild removes its journal.
+      // A broker that has left the network must not receive replies. Replies from a closed replica
+      // are ignored, because a rebuild deletes its journal.
       if (failure == null && isReachable(attempt)) {
-        goOn = handle(attempt, Objects.requireNonNull(reply));
+        accepted = handleReply(attempt, Objects.requireNonNull(reply));
       } else {
-        retryAtNanos = System.nanoTime() + RETRY_NANOS;
+        retryAtNanos = System.nanoTime() + RETRY_BACKOFF_NANOS;
         LOG.debug("append failed: follower={}", follower.getName(), failure);
       }
     } catch (RuntimeException e) {
-      if (isReignOver(attempt)) {
-        LOG.debug("reply came after the reign: follower={}", follower.getName(), e);
+      if (isTermOver(attempt)) {
+        LOG.debug(
+            "reply received after the leader's term ended: follower={}", follower.getName(), e);
       } else {
-        LOG.warn("reply not understood: follower={}", follower.getName(), e);
+        LOG.warn("failed to handle append reply: follower={}", follower.getName(), e);
       }
     } catch (Error e) {
       failIfError(leader(), e);
     } finally {
       inFlight.set(null);
     }
-    if (goOn && hasAppendEntries() && isInStep()) {
-      sendWhatIsDue();
-    } else if (!goOn || hasAppendEntries()) {
-      wake();
+    if (accepted && hasAppendEntries() && canSendInline()) {
+      sendIfDue();
+    } else if (!accepted || hasAppendEntries()) {
+      wakeUp();
     }
   }
 
   /**
-   * Returns whether the leader's term is over. Ratis refuses to count a reply to a leader that a
-   * later term has already replaced.
+   * Returns whether the leader's term has ended. Ratis throws if a deposed leader processes a
+   * reply.
    */
-  private boolean isReignOver(AppendAttempt attempt) {
+  private boolean isTermOver(AppendAttempt attempt) {
     return !isRunning() || division.getInfo().getCurrentTerm() > attempt.request.getLeaderTerm();
   }
 
   /**
-   * Handles a reply. Returns whether the follower accepted the request, so that the next one may
-   * follow at once.
+   * Handles a reply. Returns whether the follower accepted the request, in which case the next one
+   * can be sent immediately.
    */
-  private boolean handle(AppendAttempt attempt, AppendEntriesReplyProto reply) {
+  private boolean handleReply(AppendAttempt attempt, AppendEntriesReplyProto reply) {
     follower.updateLastRpcResponseTime();
     follower.updateLastRespondedAppendEntriesSendTime(attempt.sentAt);
     follower.updateCommitIndex(reply.getFollowerCommit());
@@ -309,173 +323,186 @@ final class StopAndWaitAppender extends EntryAppender {
     switch (reply.getResult()) {
       case SUCCESS -> {
         success = true;
-        proven(reply, attempt.sentNanos);
-        advance(attempt, reply);
-        notices.commitMayHaveMoved(attempt.link);
+        recordLeadershipAck(reply, attempt.sentNanos);
+        advanceFollowerIndexes(attempt, reply);
+        heartbeatSender.maybeScheduleCommitUpdate(attempt.link);
       }
       case NOT_LEADER -> leaderState.onFollowerTerm(follower, reply.getTerm());
       case INCONSISTENCY -> {
-        proven(reply, attempt.sentNanos);
-        if (reply.getNextIndex() <= attempt.forcedBefore) {
-          rebuildLost(attempt, reply);
+        recordLeadershipAck(reply, attempt.sentNanos);
+        if (reply.getNextIndex() <= attempt.durableIndexAtSend) {
+          rebuildAfterDataLoss(attempt, reply);
         } else {
-          follower.setNextIndex(nextAfterInconsistency(attempt, reply));
+          follower.setNextIndex(nextIndexAfterInconsistency(attempt, reply));
         }
       }
-      default -> LOG.warn("unknown reply: follower={} reply={}", follower.getName(), reply);
+      default ->
+          LOG.warn("unexpected append reply: follower={} reply={}", follower.getName(), reply);
     }
     leaderState.onAppendEntriesReply(this, reply);
     return success;
   }
 
-  /** Notes that the follower has accepted this leader after a request was sent. */
-  void proven(AppendEntriesReplyProto reply, long sentNanos) {
-    leader().proof().answered(follower.getId(), reply.getTerm(), sentNanos);
+  /**
+   * Records, for leadership confirmation, that the follower recognized this leader after {@code
+   * sentNanos}.
+   */
+  void recordLeadershipAck(AppendEntriesReplyProto reply, long sentNanos) {
+    leader().leadershipConfirmation().recordResponse(follower.getId(), reply.getTerm(), sentNanos);
   }
 
-  /** Sends a request soon, because somebody needs a proof that this leader still leads. */
-  private void prove() {
-    ReplicaLink now = link;
-    if (now != null && now.isDistant() && now.isOpen()) {
-      notices.sendAgain(now);
+  /**
+   * Sends a heartbeat as soon as possible, because a caller is waiting for leadership confirmation.
+   */
+  private void sendConfirmationHeartbeat() {
+    ReplicaLink current = link;
+    if (current != null && current.isRemote() && current.isOpen()) {
+      heartbeatSender.requestHeartbeat(current);
     } else {
       triggerHeartbeat();
     }
   }
 
   /**
-   * Counts what a reply proves. The reply to a heartbeat proves that the follower has the previous
-   * entry, but not that this entry is forced there. So it counts only up to the commit index. This
-   * cannot commit anything, but it shows when a follower of an idle group has all entries.
+   * Advances the follower's match index and next index after a successful reply. A heartbeat reply
+   * shows that the follower has the previous entry, but not that it is fsynced, so it advances the
+   * match index only up to the commit index. That cannot commit anything, but shows when a follower
+   * in an idle group has caught up.
    */
-  private void advance(AppendAttempt attempt, AppendEntriesReplyProto reply) {
+  private void advanceFollowerIndexes(AppendAttempt attempt, AppendEntriesReplyProto reply) {
     AppendEntriesRequestProto request = attempt.request;
-    long next = reply.getNextIndex();
-    long match = next - 1;
+    long nextIndex = reply.getNextIndex();
+    long matchIndex = nextIndex - 1;
     if (request.getEntriesCount() == 0) {
-      long previous = Backlog.previousIndex(request);
-      if (previous < 0 && backlog.isPurged(follower.getNextIndex())) {
-        findOrRebuild(attempt.link, reply);
+      long previousIndex = Backlog.previousIndex(request);
+      if (previousIndex < 0 && backlog.isPurged(follower.getNextIndex())) {
+        tryHintOrRebuild(attempt.link, reply);
         return;
       }
-      next = previous + 1;
-      match = Math.min(previous, getRaftLog().getLastCommittedIndex());
+      nextIndex = previousIndex + 1;
+      matchIndex = Math.min(previousIndex, getRaftLog().getLastCommittedIndex());
     } else {
-      forcedThere = Math.max(forcedThere, match);
+      followerDurableIndex = Math.max(followerDurableIndex, matchIndex);
     }
-    boolean news = follower.updateMatchIndex(match);
-    if (next > follower.getNextIndex()) {
-      follower.increaseNextIndex(next);
-      news = true;
+    boolean advanced = follower.updateMatchIndex(matchIndex);
+    if (nextIndex > follower.getNextIndex()) {
+      follower.increaseNextIndex(nextIndex);
+      advanced = true;
     }
-    if (news) {
+    if (advanced) {
       leaderState.onFollowerSuccessAppendEntries(follower);
     }
   }
 
   /**
-   * Called when the entry that the follower needs next seems to be purged here. The follower may
-   * have been rebuilt meanwhile, so its own claim is tried once. If that does not fit either, the
-   * follower must be rebuilt.
+   * Handles a follower whose next entry appears to be purged. It may have been rebuilt in the
+   * meantime, so the next index in its reply is tried once. If that also fails, a rebuild is
+   * requested.
    */
-  private void findOrRebuild(ReplicaLink link, AppendEntriesReplyProto reply) {
-    long next = Math.min(reply.getNextIndex(), getRaftLog().getNextIndex());
-    if (!link.equals(believed) && !backlog.isPurged(next)) {
-      believed = link;
-      follower.setNextIndex(next);
+  private void tryHintOrRebuild(ReplicaLink link, AppendEntriesReplyProto reply) {
+    long nextIndex = Math.min(reply.getNextIndex(), getRaftLog().getNextIndex());
+    if (!link.equals(hintTriedOnLink) && !backlog.isPurged(nextIndex)) {
+      hintTriedOnLink = link;
+      follower.setNextIndex(nextIndex);
     } else {
-      own.network().requestRebuild(follower.getId(), group, null);
-      retryAtNanos = System.nanoTime() + RETRY_NANOS;
+      localEndpoint.network().requestRebuild(follower.getId(), group, null);
+      retryAtNanos = System.nanoTime() + RETRY_BACKOFF_NANOS;
     }
   }
 
   /**
-   * Called when the follower needs an entry that it had already forced in this reign. In one reign,
-   * no entry is cut off, so the follower has lost what it acked. It must not vote like that. It is
-   * never just given the entries again, because nobody knows what else it has lost.
+   * Handles a follower that needs an entry it already acked as fsynced in this term. Entries are
+   * never truncated within a term, so the follower has lost data and must not vote. Resending the
+   * entries is not enough, because the extent of the loss is unknown.
    */
-  private void rebuildLost(AppendAttempt attempt, AppendEntriesReplyProto reply) {
+  private void rebuildAfterDataLoss(AppendAttempt attempt, AppendEntriesReplyProto reply) {
     LOG.warn(
-        "follower has lost what it acked, it is rebuilt: follower={} acked={} needs={}",
+        "follower has lost acked entries, requesting rebuild: follower={} ackedIndex={}"
+            + " nextIndex={}",
         follower.getName(),
-        attempt.forcedBefore,
+        attempt.durableIndexAtSend,
         reply.getNextIndex());
-    own.network().requestRebuild(follower.getId(), group, getPrevious(attempt.forcedBefore + 1));
-    retryAtNanos = System.nanoTime() + RETRY_NANOS;
+    localEndpoint
+        .network()
+        .requestRebuild(follower.getId(), group, getPrevious(attempt.durableIndexAtSend + 1));
+    retryAtNanos = System.nanoTime() + RETRY_BACKOFF_NANOS;
   }
 
   /**
-   * Returns the next index to send, by the rule of Ratis' own appender. The index lies behind the
-   * entries that match, and the same first entry is never sent again.
+   * Returns the next index to try, using the same rule as the Ratis appender: stay above the match
+   * index, and never retry with the same first entry.
    */
-  private long nextAfterInconsistency(AppendAttempt attempt, AppendEntriesReplyProto reply) {
-    long first =
+  private long nextIndexAfterInconsistency(AppendAttempt attempt, AppendEntriesReplyProto reply) {
+    long firstSentIndex =
         attempt.request.getEntriesCount() > 0
             ? attempt.request.getEntries(0).getIndex()
             : RaftLog.INVALID_LOG_INDEX;
-    long next = reply.getNextIndex();
-    long behindMatch = follower.getMatchIndex() + 1;
-    if (behindMatch > next && behindMatch != first) {
-      next = behindMatch;
+    long nextIndex = reply.getNextIndex();
+    long indexAfterMatch = follower.getMatchIndex() + 1;
+    if (indexAfterMatch > nextIndex && indexAfterMatch != firstSentIndex) {
+      nextIndex = indexAfterMatch;
     }
-    return next == first && next > RaftLog.LEAST_VALID_LOG_INDEX ? next - 1 : next;
+    return nextIndex == firstSentIndex && nextIndex > RaftLog.LEAST_VALID_LOG_INDEX
+        ? nextIndex - 1
+        : nextIndex;
   }
 
   @Override
   public AppendEntriesRequestProto newAppendEntriesRequest(long callId, boolean heartbeat)
       throws RaftLogIOException {
-    long next = follower.getNextIndex();
-    TermIndex previous = getPrevious(next);
+    long nextIndex = follower.getNextIndex();
+    TermIndex previous = getPrevious(nextIndex);
     List<LogEntryProto> entries = List.of();
     if (!heartbeat
         && getHeartbeatWaitTimeMs() > 0
         && hasAppendEntries()
-        && !backlog.isPurged(next, previous)) {
-      entries = backlog.from(next);
+        && !backlog.isPurged(nextIndex, previous)) {
+      entries = backlog.readBatch(nextIndex);
     }
     AppendEntriesRequestProto request =
         leaderState.newAppendEntriesRequestProto(follower, entries, previous, callId);
-    // A follower may commit only entries that are proven to be the leader's. Without a previous
-    // entry, Ratis counts one too many, and the follower would commit another leader's entry.
-    long lastProven = Backlog.previousIndex(request) + entries.size();
-    return request.getLeaderCommit() > lastProven
-        ? request.toBuilder().setLeaderCommit(lastProven).build()
+    // A follower may commit only entries verified to match the leader's. Without a previous entry,
+    // Ratis is off by one, and the follower could commit another leader's entry.
+    long lastVerifiedIndex = Backlog.previousIndex(request) + entries.size();
+    return request.getLeaderCommit() > lastVerifiedIndex
+        ? request.toBuilder().setLeaderCommit(lastVerifiedIndex).build()
         : request;
   }
 
   @Override
   public void notifyLogAppender() {
-    notices.commitMayHaveMoved(link);
-    if (!hasCommitted && getRaftLog().getLastCommittedIndex() >= firstOfReign) {
-      // A follower that has just started may take the lead only once it has applied this entry.
-      hasCommitted = true;
+    heartbeatSender.maybeScheduleCommitUpdate(link);
+    if (!hasCommittedInTerm && getRaftLog().getLastCommittedIndex() >= firstIndexOfTerm) {
+      // Propagate the term's first commit now: a newly started follower cannot take over leadership
+      // until it has applied that entry.
+      hasCommittedInTerm = true;
       triggerHeartbeat();
     }
-    if (!Thread.holdsLock(division) && isInStep()) {
-      sendWhatIsDue();
+    if (!Thread.holdsLock(division) && canSendInline()) {
+      sendIfDue();
     } else if (inFlight.get() == null && hasAppendEntries()) {
-      wake();
+      wakeUp();
     }
   }
 
   /**
-   * Returns whether the entries that the follower needs are surely in memory. The appender's own
-   * thread serves a follower that is further behind. This may read journal files and fill the
-   * follower's queue.
+   * Returns whether the entries that the follower needs are certain to be in memory, so that the
+   * calling thread can send them. The appender thread serves a follower with more lag, which may
+   * involve reading segments and filling the follower's queue.
    */
-  private boolean isInStep() {
-    return getRaftLog().getNextIndex() - follower.getNextIndex() <= IN_STEP_ENTRIES;
+  private boolean canSendInline() {
+    return getRaftLog().getNextIndex() - follower.getNextIndex() <= MAX_INLINE_LAG_ENTRIES;
   }
 
   @Override
   public void triggerHeartbeat() {
-    heartbeatWanted = true;
-    wake();
+    heartbeatRequested = true;
+    wakeUp();
   }
 
   @Override
   public boolean shouldSendAppendEntries() {
-    return heartbeatWanted || super.shouldSendAppendEntries();
+    return heartbeatRequested || super.shouldSendAppendEntries();
   }
 
   @Override
@@ -486,12 +513,15 @@ final class StopAndWaitAppender extends EntryAppender {
         && getRaftLog().isOpened();
   }
 
-  /** Stops the appender without waiting. A request in flight counts as a late message. */
+  /**
+   * Stops the appender without waiting. An in-flight request is equivalent to a delayed network
+   * message.
+   */
   @Override
   public CompletableFuture<?> stopAsync() {
     stopped = true;
-    leader().proof().remove(asker);
-    wake();
+    leader().leadershipConfirmation().removeHeartbeatTrigger(heartbeatTrigger);
+    wakeUp();
     return CompletableFuture.completedFuture(null);
   }
 }

@@ -18,99 +18,120 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides which votes may be given. Raft counts on every replica to have what it once acked. A
- * damaged disk breaks this rule, and a damaged replica can form a majority with one that merely
- * lags. So no candidate is elected that has less than a member that can be asked, or less than is
- * known to be committed.
+ * Restricts Raft elections so that a replica that has lost data cannot cause the loss of committed
+ * entries.
  *
- * <p>Always true: a member's answer covers at least what the member has acked by then. Until a
- * member takes part, it counts with everything that it was judged to have. So a vote passes only
- * for a candidate that has everything that each member here had acked. Answers are never kept,
- * because an outdated answer would break this rule.
+ * <p>Raft assumes that every replica retains the entries that it has acknowledged. Disk corruption
+ * violates this assumption, and a corrupt replica could then form a majority with one that merely
+ * lags. The guard therefore rejects a candidate whose log is less up to date than that of any
+ * reachable member, or ends before the last entry known to be committed.
  *
- * <p>The guard only refuses votes, so it never harms Raft's safety. It never refuses the most
- * advanced member for having too little.
+ * <p>Invariant: the last entry that a member reports is at or after every entry that it has
+ * acknowledged so far. Until a member participates in Raft, the last entry found by its startup
+ * validation is used instead. A vote is thus allowed only for a candidate that has every entry that
+ * these members have acknowledged. Members are queried for each vote, because a cached response
+ * would violate the invariant.
+ *
+ * <p>The guard only rejects votes, so it cannot compromise Raft's safety. It never rejects the most
+ * up-to-date member for lagging behind another.
  *
  * <p>Thread-safe: the monitor guards all fields and is never held across I/O or a call to a
  * replica.
  */
 public final class VoteGuard {
   private static final Logger LOG = LoggerFactory.getLogger(VoteGuard.class);
-  private static final long START_LIMIT_NANOS = TimeUnit.SECONDS.toNanos(60);
-  private static final long LOG_EVERY_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long STARTUP_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
+  private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  private final Set<Integer> starting = new HashSet<>();
-  private final Set<Integer> published = new HashSet<>();
-  private final Map<Integer, GuardedGroup> groups = new HashMap<>();
+  private final Set<Integer> startingBrokers = new HashSet<>();
+  private final Set<Integer> publishedBrokers = new HashSet<>();
+  private final Map<Integer, GroupState> groups = new HashMap<>();
   private final Map<String, Long> loggedAtNanos = new HashMap<>();
-  private boolean ended;
+  private boolean isShutDown;
 
-  /** The knowledge about one group. Guarded by the guard's monitor. */
-  private static final class GuardedGroup {
-    final Map<Integer, TermIndex> ends = new HashMap<>();
-    final Map<Integer, TermIndex> judged = new HashMap<>();
-    final Set<Integer> present = new HashSet<>();
-    final Set<Integer> unsure = new HashSet<>();
+  /**
+   * State of one replication group, with members identified by broker id. Guarded by the monitor of
+   * the enclosing {@link VoteGuard}.
+   */
+  private static final class GroupState {
+    final Map<Integer, TermIndex> maxAckedEntries = new HashMap<>();
+    final Map<Integer, TermIndex> validatedEntries = new HashMap<>();
+    final Set<Integer> presentMembers = new HashSet<>();
+    final Set<Integer> unverifiedMembers = new HashSet<>();
     TermIndex committed = TermIndex.INITIAL_VALUE;
     long term;
 
-    void learn(int member, TermIndex end) {
-      ends.merge(member, end, AckWatermark::later);
+    void recordAcked(int member, TermIndex lastEntry) {
+      maxAckedEntries.merge(member, lastEntry, AckWatermark::max);
     }
   }
 
-  private GuardedGroup group(int number) {
-    return groups.computeIfAbsent(number, _ -> new GuardedGroup());
+  private GroupState groupState(int groupNumber) {
+    return groups.computeIfAbsent(groupNumber, _ -> new GroupState());
   }
 
-  /** Announces that these brokers are being started. No vote counts until they are judged. */
-  synchronized void expect(Collection<Integer> brokers) {
-    starting.addAll(brokers);
-    published.removeAll(brokers);
+  /**
+   * Registers brokers that are about to start. Votes in their groups block until their replicas
+   * have been validated.
+   */
+  synchronized void onBrokersStarting(Collection<Integer> brokers) {
+    startingBrokers.addAll(brokers);
+    publishedBrokers.removeAll(brokers);
   }
 
-  /** Called when a broker has started, or when its start has failed. */
-  synchronized void startEnded(int broker) {
-    starting.remove(broker);
-    notifyAll();
-  }
-
-  /** Learns what a broker's notes and files say. */
-  public synchronized void publish(
-      int broker, Collection<GroupSpec> specs, Map<UUID, AckWatermark> notes) {
-    for (GroupSpec spec : specs) {
-      AckWatermark note = notes.getOrDefault(spec.id(), AckWatermark.NOTHING);
-      GuardedGroup group = group(spec.number());
-      group.learn(broker, note.end());
-      note.members().forEach(group::learn);
-      group.committed = AckWatermark.later(group.committed, note.committed());
-      group.term = Math.max(group.term, note.term());
-      group.present.remove(broker);
-    }
-    published.add(broker);
+  /** Records that a broker's startup has finished, successfully or not. */
+  synchronized void onStartupFinished(int broker) {
+    startingBrokers.remove(broker);
     notifyAll();
   }
 
   /**
-   * Waits until all brokers that are being started have published their notes or have failed to
-   * start. Goes on without them after a minute.
+   * Records the ack watermarks that a starting broker has read from its disk.
+   *
+   * @param specs the groups of which the broker is a member
+   * @param watermarks the watermarks by group id; a group may have none
    */
-  public void awaitPublished() throws IOException {
-    awaitStart("notes", () -> published.containsAll(starting));
+  public synchronized void publishWatermarks(
+      int broker, Collection<GroupSpec> specs, Map<UUID, AckWatermark> watermarks) {
+    for (GroupSpec spec : specs) {
+      AckWatermark watermark = watermarks.getOrDefault(spec.id(), AckWatermark.EMPTY);
+      GroupState group = groupState(spec.number());
+      group.recordAcked(broker, watermark.lastDurable());
+      watermark.lastDurableByMember().forEach(group::recordAcked);
+      group.committed = AckWatermark.max(group.committed, watermark.committed());
+      group.term = Math.max(group.term, watermark.term());
+      group.presentMembers.remove(broker);
+    }
+    publishedBrokers.add(broker);
+    notifyAll();
   }
 
-  private synchronized void awaitStart(String what, BooleanSupplier done) throws IOException {
+  /**
+   * Blocks until every starting broker has published its ack watermarks or failed to start. After
+   * one minute, logs an error and stops waiting for the remaining brokers.
+   *
+   * @throws IOException if the thread is interrupted
+   */
+  public void awaitWatermarks() throws IOException {
+    awaitStartup("ack watermarks", () -> publishedBrokers.containsAll(startingBrokers));
+  }
+
+  private synchronized void awaitStartup(String phase, BooleanSupplier isDone) throws IOException {
     long startedNanos = System.nanoTime();
-    while (!done.getAsBoolean()) {
-      long leftNanos = START_LIMIT_NANOS - (System.nanoTime() - startedNanos);
-      if (leftNanos <= 0) {
-        LOG.error("brokers take too long to start, going on without their {}: {}", what, starting);
-        starting.clear();
+    while (!isDone.getAsBoolean()) {
+      long remainingNanos = STARTUP_TIMEOUT_NANOS - (System.nanoTime() - startedNanos);
+      if (remainingNanos <= 0) {
+        LOG.error(
+            "timed out waiting for starting brokers, continuing without them: awaited={}"
+                + " brokers={}",
+            phase,
+            startingBrokers);
+        startingBrokers.clear();
         notifyAll();
         return;
       }
       try {
-        TimeUnit.NANOSECONDS.timedWait(this, leftNanos);
+        TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new IOException("interrupted", e);
@@ -119,180 +140,225 @@ public final class VoteGuard {
   }
 
   /**
-   * Called when a replica's journal has been judged whole, with this end. The replica takes part
-   * soon.
-   */
-  public synchronized void judged(int broker, int group, TermIndex end, boolean unsure) {
-    GuardedGroup found = group(group);
-    found.judged.put(broker, end);
-    found.present.add(broker);
-    found.learn(broker, end);
-    if (unsure) {
-      found.unsure.add(broker);
-    } else {
-      found.unsure.remove(broker);
-    }
-    notifyAll();
-  }
-
-  /** Called when a replica has lost something. The replica takes no part until it is rebuilt. */
-  public synchronized void lost(int broker, int group) {
-    GuardedGroup found = group(group);
-    found.judged.remove(broker);
-    found.unsure.remove(broker);
-    found.present.add(broker);
-    notifyAll();
-  }
-
-  /** Called when a judged replica takes part. From now on, the replica itself is asked. */
-  public synchronized void hosted(int broker, int group) {
-    group(group).judged.remove(broker);
-  }
-
-  /** Called when a broker is gone. */
-  synchronized void left(int broker) {
-    for (GuardedGroup group : groups.values()) {
-      group.judged.remove(broker);
-      group.present.remove(broker);
-    }
-    notifyAll();
-  }
-
-  /** Refuses all votes from now on. */
-  synchronized void end() {
-    ended = true;
-  }
-
-  /** Called when a replica has heard from a ready leader and applied what was committed. */
-  public synchronized void sure(int broker, int group) {
-    group(group).unsure.remove(broker);
-  }
-
-  public synchronized boolean isUnsure(int broker, int group) {
-    return group(group).unsure.contains(broker);
-  }
-
-  /** Learns what a member has forced, and what it knows to be committed. */
-  public synchronized void learn(
-      int group, int member, TermIndex end, TermIndex committed, long term) {
-    GuardedGroup found = group(group);
-    found.learn(member, end);
-    found.committed = AckWatermark.later(found.committed, committed);
-    found.term = Math.max(found.term, term);
-  }
-
-  /** Returns the last entry that a member may have acked, as far as any broker here knows. */
-  public synchronized TermIndex mayHaveAcked(int group, int member) {
-    return group(group).ends.getOrDefault(member, TermIndex.INITIAL_VALUE);
-  }
-
-  /**
-   * Called when this process has rebuilt a replica from a checkpoint. The checkpoint has all
-   * entries of the replica that were or will be committed. So the entries that the replica had
-   * beyond it no longer count. If uncommitted entries of a newer term still counted, each later
-   * start would find that the replica has less than it acked.
-   */
-  public synchronized void rebuilt(int broker, int group, TermIndex at) {
-    group(group).ends.put(broker, at);
-  }
-
-  /** The newest term of a group that any broker here knows. */
-  public synchronized long newestTerm(int group) {
-    return group(group).term;
-  }
-
-  /** Returns a broker's own note, completed with what is known of all members. */
-  public synchronized AckWatermark complete(int group, AckWatermark own) {
-    GuardedGroup found = group(group);
-    return new AckWatermark(own.end(), found.committed, own.term(), own.voteSum(), found.ends);
-  }
-
-  /**
-   * Admits a vote or throws. Waits while a member that is being started is not judged yet.
+   * Records that a replica's journal has been validated as intact. The replica is about to start.
    *
-   * @param last the candidate's last entry
-   * @param forcedEnds returns the last forced entry of each member that takes part, by broker
-   * @throws IOException when the vote must not be given
+   * @param lastEntry the replica's last entry
+   * @param isUnverified true if the replica has no ack watermark, so that it may have lost entries
+   *     undetected
    */
-  void admit(
+  public synchronized void onReplicaValidated(
+      int broker, int group, TermIndex lastEntry, boolean isUnverified) {
+    GroupState state = groupState(group);
+    state.validatedEntries.put(broker, lastEntry);
+    state.presentMembers.add(broker);
+    state.recordAcked(broker, lastEntry);
+    if (isUnverified) {
+      state.unverifiedMembers.add(broker);
+    } else {
+      state.unverifiedMembers.remove(broker);
+    }
+    notifyAll();
+  }
+
+  /** Records that a replica has lost data. It does not participate in Raft until it is rebuilt. */
+  public synchronized void onReplicaLost(int broker, int group) {
+    GroupState state = groupState(group);
+    state.validatedEntries.remove(broker);
+    state.unverifiedMembers.remove(broker);
+    state.presentMembers.add(broker);
+    notifyAll();
+  }
+
+  /**
+   * Records that a validated replica participates in Raft. From now on, its last entry is queried
+   * from the replica itself.
+   */
+  public synchronized void onReplicaStarted(int broker, int group) {
+    groupState(group).validatedEntries.remove(broker);
+  }
+
+  /** Records that a broker has stopped, so that its replicas are no longer present. */
+  synchronized void onBrokerStopped(int broker) {
+    for (GroupState group : groups.values()) {
+      group.validatedEntries.remove(broker);
+      group.presentMembers.remove(broker);
+    }
+    notifyAll();
+  }
+
+  /** Rejects all subsequent votes. */
+  synchronized void shutDown() {
+    isShutDown = true;
+  }
+
+  /**
+   * Marks a replica as verified, once it has been contacted by a ready leader and has applied the
+   * committed entries.
+   */
+  public synchronized void markVerified(int broker, int group) {
+    groupState(group).unverifiedMembers.remove(broker);
+  }
+
+  /**
+   * Returns whether a replica started without an ack watermark and has not yet caught up with a
+   * leader. Such a replica may vote or be elected only while all members are present.
+   */
+  public synchronized boolean isUnverified(int broker, int group) {
+    return groupState(group).unverifiedMembers.contains(broker);
+  }
+
+  /**
+   * Records a member's last fsynced entry, last committed entry and term. The recorded values never
+   * decrease through this method.
+   */
+  public synchronized void recordProgress(
+      int group, int member, TermIndex lastEntry, TermIndex committed, long term) {
+    GroupState state = groupState(group);
+    state.recordAcked(member, lastEntry);
+    state.committed = AckWatermark.max(state.committed, committed);
+    state.term = Math.max(state.term, term);
+  }
+
+  /**
+   * Returns the last entry that a member may have acknowledged, according to all local brokers, or
+   * {@link TermIndex#INITIAL_VALUE} if none is recorded.
+   */
+  public synchronized TermIndex maxAckedEntry(int group, int member) {
+    return groupState(group).maxAckedEntries.getOrDefault(member, TermIndex.INITIAL_VALUE);
+  }
+
+  /**
+   * Resets a replica's last acknowledged entry after this process has rebuilt it from a checkpoint.
+   *
+   * <p>The checkpoint covers all of the replica's entries that were or will be committed, so
+   * entries past it can be disregarded. Otherwise, uncommitted entries of a newer term would make
+   * every later startup conclude that the replica has lost acknowledged entries.
+   */
+  public synchronized void onReplicaRebuilt(int broker, int group, TermIndex checkpointEntry) {
+    groupState(group).maxAckedEntries.put(broker, checkpointEntry);
+  }
+
+  /** Returns the highest term of a group that any local broker has recorded. */
+  public synchronized long highestTerm(int group) {
+    return groupState(group).term;
+  }
+
+  /**
+   * Returns a copy of a broker's watermark with the group's last committed entry and the last
+   * acknowledged entry of each member filled in.
+   */
+  public synchronized AckWatermark completeWatermark(int group, AckWatermark localWatermark) {
+    GroupState state = groupState(group);
+    return new AckWatermark(
+        localWatermark.lastDurable(),
+        state.committed,
+        localWatermark.term(),
+        localWatermark.voteChecksum(),
+        state.maxAckedEntries);
+  }
+
+  /**
+   * Checks whether a voter may grant its vote to a candidate. Blocks until all starting members of
+   * the group have been validated, for at most one minute.
+   *
+   * @param candidateLastEntry the candidate's last entry
+   * @param durableEntries supplies the last fsynced entry of each running member, by broker id
+   * @throws IOException if the vote must be rejected
+   */
+  void checkVote(
       GroupSpec spec,
       int candidate,
       int voter,
-      TermIndex last,
-      Supplier<Map<Integer, TermIndex>> forcedEnds)
+      TermIndex candidateLastEntry,
+      Supplier<Map<Integer, TermIndex>> durableEntries)
       throws IOException {
-    int number = spec.number();
-    awaitStart("judgement", () -> group(number).present.containsAll(startingMembers(spec)));
-    // In this order: a member counts as judged until it can be asked.
-    Map<Integer, TermIndex> ends = judgedEnds(number);
-    ends.putAll(forcedEnds.get());
-    Optional<String> refusal = refusal(spec, candidate, voter, last, ends);
-    if (refusal.isPresent()) {
-      throw new IOException("no vote: " + refusal.get());
+    int groupNumber = spec.number();
+    awaitStartup(
+        "judgement",
+        () -> groupState(groupNumber).presentMembers.containsAll(startingMembers(spec)));
+    // Read the validated entries first. A member is removed from them only once it can be queried,
+    // so this order cannot miss a member.
+    Map<Integer, TermIndex> lastEntries = validatedEntries(groupNumber);
+    lastEntries.putAll(durableEntries.get());
+    Optional<String> reason =
+        rejectionReason(spec, candidate, voter, candidateLastEntry, lastEntries);
+    if (reason.isPresent()) {
+      throw new IOException("vote rejected: " + reason.get());
     }
   }
 
-  private synchronized Map<Integer, TermIndex> judgedEnds(int group) {
-    return new HashMap<>(group(group).judged);
+  private synchronized Map<Integer, TermIndex> validatedEntries(int group) {
+    return new HashMap<>(groupState(group).validatedEntries);
   }
 
   private Set<Integer> startingMembers(GroupSpec spec) {
-    Set<Integer> members = new HashSet<>(starting);
+    Set<Integer> members = new HashSet<>(startingBrokers);
     members.retainAll(spec.memberBrokerIds());
     return members;
   }
 
-  private synchronized Optional<String> refusal(
-      GroupSpec spec, int candidate, int voter, TermIndex last, Map<Integer, TermIndex> ends) {
-    if (ended) {
-      return Optional.of("the cluster ends");
+  private synchronized Optional<String> rejectionReason(
+      GroupSpec spec,
+      int candidate,
+      int voter,
+      TermIndex candidateLastEntry,
+      Map<Integer, TermIndex> lastEntries) {
+    if (isShutDown) {
+      return Optional.of("the cluster is shutting down");
     }
-    GuardedGroup group = group(spec.number());
-    ends.forEach(group::learn);
-    Map<Integer, TermIndex> others = new HashMap<>(ends);
+    GroupState group = groupState(spec.number());
+    lastEntries.forEach(group::recordAcked);
+    Map<Integer, TermIndex> others = new HashMap<>(lastEntries);
     others.remove(candidate);
     for (Map.Entry<Integer, TermIndex> other : others.entrySet()) {
-      if (other.getValue().compareTo(last) > 0) {
-        // This also happens normally, when a replica that lags stands first. The other one refuses
-        // it anyway.
+      if (other.getValue().compareTo(candidateLastEntry) > 0) {
+        // Not logged: this is normal when a lagging replica starts an election first. The more
+        // up-to-date member would reject it anyway.
         return Optional.of(
-            "broker "
+            "the log of broker "
                 + candidate
                 + " ends at "
-                + last
-                + ", "
+                + candidateLastEntry
+                + ", but that of broker "
                 + other.getKey()
-                + " at "
+                + " ends at "
                 + other.getValue());
       }
     }
-    if (group.committed.compareTo(last) > 0) {
-      return logged(
-          spec, "broker " + candidate + " ends at " + last + ", committed is " + group.committed);
-    }
-    boolean unsure = group.unsure.contains(candidate) || group.unsure.contains(voter);
-    if (unsure && !group.present.containsAll(spec.memberBrokerIds())) {
-      return logged(
+    if (group.committed.compareTo(candidateLastEntry) > 0) {
+      return logAndReject(
           spec,
-          "nothing is noted of broker "
-              + (group.unsure.contains(candidate) ? candidate : voter)
-              + ", so all of "
+          "the log of broker "
+              + candidate
+              + " ends at "
+              + candidateLastEntry
+              + ", before the committed entry "
+              + group.committed);
+    }
+    boolean isUnverified =
+        group.unverifiedMembers.contains(candidate) || group.unverifiedMembers.contains(voter);
+    if (isUnverified && !group.presentMembers.containsAll(spec.memberBrokerIds())) {
+      return logAndReject(
+          spec,
+          "broker "
+              + (group.unverifiedMembers.contains(candidate) ? candidate : voter)
+              + " has no ack watermark, so all of "
               + spec.memberBrokerIds()
-              + " must be here, but only "
-              + group.present
+              + " must be present, but only "
+              + group.presentMembers
               + " are");
     }
     return Optional.empty();
   }
 
-  private Optional<String> logged(GroupSpec spec, String reason) {
-    long now = System.nanoTime();
+  private Optional<String> logAndReject(GroupSpec spec, String reason) {
+    long nowNanos = System.nanoTime();
     String key = spec.number() + reason;
-    Long before = loggedAtNanos.get(key);
-    if (before == null || now - before > LOG_EVERY_NANOS) {
+    Long lastLoggedNanos = loggedAtNanos.get(key);
+    if (lastLoggedNanos == null || nowNanos - lastLoggedNanos > LOG_INTERVAL_NANOS) {
       loggedAtNanos.clear();
-      loggedAtNanos.put(key, now);
-      LOG.warn("vote refused: group={} reason={}", spec.number(), reason);
+      loggedAtNanos.put(key, nowNanos);
+      LOG.warn("vote rejected: group={} reason={}", spec.number(), reason);
     }
     return Optional.of(reason);
   }

@@ -1,7 +1,7 @@
 /**
- * The network between the brokers of a cluster, and the rules for who may lead. Entries and votes
- * travel through Ratis' transport, which {@link io.ottla.replication.transport.LinkRpcType}
- * creates. Everything else goes through a {@link io.ottla.replication.transport.BrokerLink}.
+ * Communication between the brokers of a cluster, and the rules for leader eligibility. Entries and
+ * votes use the Ratis transport created by {@link io.ottla.replication.transport.LinkRpcType}. All
+ * other calls go through a {@link io.ottla.replication.transport.BrokerLink}.
  */
 @NullMarked
 package io.ottla.replication.transport;

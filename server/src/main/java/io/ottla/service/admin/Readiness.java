@@ -139,7 +139,8 @@ public final class Readiness {
         reasons.add(
             "broker %d of cluster %s does not run%s".formatted(broker.id(), cluster.name(), why));
       } else if (!groups.isEmpty()) {
-        Optional<String> why = broker.raft().flatMap(raft -> raft.whyBehind(groups.getFirst()));
+        Optional<String> why =
+            broker.raft().flatMap(raft -> raft.outOfSyncReason(groups.getFirst()));
         reasons.add(
             "cluster %s: this node catches up: groups=%s%s"
                 .formatted(cluster.name(), groups, why.map(text -> " (" + text + ")").orElse("")));

@@ -13,7 +13,7 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.service.coordinator.CoordinatorBatch.DecidedRecords;
 import io.ottla.service.coordinator.CoordinatorBatch.RoundFate;
 import io.ottla.state.group.Coordinators;
@@ -442,11 +442,11 @@ public final class CoordinatorRuntime {
     return switch (dataGroup
         .accumulator()
         .submitInTerm(sender.term, List.of(OfTransaction.of(whole)))) {
-      case RoundOutcome.Applied applied
+      case ProposalOutcome.Applied applied
           when applied.result().equals(List.of(new CommandResult.Ruled(TransactionResult.DONE))) ->
           CommandResult.DONE;
-      case RoundOutcome.Unknown(String reason) -> new CommandResult.Unknown(reason);
-      case RoundOutcome refused ->
+      case ProposalOutcome.Unknown(String reason) -> new CommandResult.Unknown(reason);
+      case ProposalOutcome refused ->
           new CommandResult.NotAppended(CommandResult.Reason.DOES_NOT_APPLY, refused.toString());
     };
   }

@@ -47,7 +47,7 @@ public final class ObserveDeployment {
 
   /** Returns the times that forcing the journals of all groups took, in nanoseconds. */
   public Histogram journalForceTimes() {
-    return QuietMetrics.journalForceTimes();
+    return QuietMetrics.journalFsyncTimes();
   }
 
   /**
@@ -134,8 +134,8 @@ public final class ObserveDeployment {
         broker.state(),
         dataDirectory(cluster, broker),
         Optional.of(space.of(broker.id())).filter(DiskSpaceMonitor.MeasuredSpace::isKnown),
-        broker.raft().map(RaftBroker::rebuildsBegun).orElse(0L),
-        broker.raft().map(RaftBroker::rebuildsUnderWay).orElse(0));
+        broker.raft().map(RaftBroker::rebuildsStarted).orElse(0L),
+        broker.raft().map(RaftBroker::rebuildsInProgress).orElse(0));
   }
 
   private static Path dataDirectory(Cluster cluster, Broker broker) {

@@ -3,7 +3,7 @@ package io.ottla.service.transaction;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.StoreTransactions;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
@@ -87,7 +87,7 @@ record OrphanedTransactions(ServingCluster cluster, TransactionCoordinators home
   private boolean keepsAll(GroupLeader leader) {
     List<Integer> all = cluster.dataGroups().stream().map(DataGroup::number).toList();
     return leader.group().accumulator().submitInTerm(leader.term(), List.of())
-            instanceof RoundOutcome.Applied
+            instanceof ProposalOutcome.Applied
         && homes.of(cluster, leader.group()).keep(all, System.nanoTime() + PATIENCE.toNanos());
   }
 

@@ -360,7 +360,7 @@ public final class MetadataStateMachine implements ReplicatedState {
     }
 
     @Override
-    public void durable() {}
+    public void releaseObsoleteFiles() {}
   }
 
   @Override

@@ -51,7 +51,7 @@ final class CopiedFiles implements FileCheck {
   }
 
   @Override
-  public void copied(PinnedFile file, Path copy) throws IOException {
+  public void verifyCopy(PinnedFile file, Path copy) throws IOException {
     if (copy.getFileName().toString().equals(PartitionMetadata.FILE_NAME)) {
       if (PartitionMetadata.read(disk, copy.getParent()).isEmpty()) {
         LOG.warn("copied damage: file={} reason=no partition's metadata", file.path());
@@ -91,7 +91,7 @@ final class CopiedFiles implements FileCheck {
    * name.
    */
   @Override
-  public Path place(Path directory) throws IOException {
+  public Path targetDirectory(Path directory) throws IOException {
     String name = directory.getFileName().toString();
     for (StoreCheckpoint.PartitionCheckpoint part : parts) {
       if (PartitionDirectories.names(part.metadata()).contains(name)) {

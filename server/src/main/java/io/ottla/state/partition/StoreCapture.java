@@ -145,7 +145,7 @@ final class StoreCapture implements ReplicatedState.Capture {
   }
 
   @Override
-  public void durable() throws IOException {
+  public void releaseObsoleteFiles() throws IOException {
     for (PartitionCapture part : parts) {
       part.replica().removeDoomed(part.log());
     }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.replication.api.ReplicationGroup;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.CommandResult.Appended;
 import io.ottla.state.partition.CommandResult.NotAppended;
@@ -53,7 +53,7 @@ class FailingRoundsTest {
     }
 
     @Override
-    public CompletableFuture<RoundOutcome> submit(long term, ByteBuffer payload) {
+    public CompletableFuture<ProposalOutcome> submit(long term, ByteBuffer payload) {
       if (throwing.getAndSet(false)) {
         var _ = scripted.submit(term, payload); // it may have been appended all the same
         throw new LinkageError("thrown by the test");

@@ -1,7 +1,7 @@
 package io.ottla.cluster.append;
 
 import io.ottla.replication.api.ReplicationGroup;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.DataCommand;
 import io.ottla.state.partition.DataEntryCodec;
@@ -42,7 +42,7 @@ public final class ScriptedGroup implements ReplicationGroup {
   public final class Submitted {
     public final long term;
     public final ByteBuffer payload;
-    private final CompletableFuture<RoundOutcome> outcome = new CompletableFuture<>();
+    private final CompletableFuture<ProposalOutcome> outcome = new CompletableFuture<>();
 
     private Submitted(long term, ByteBuffer payload) {
       this.term = term;
@@ -59,21 +59,21 @@ public final class ScriptedGroup implements ReplicationGroup {
 
     public void succeed() {
 
-      complete(new RoundOutcome.Applied(1, apply()));
+      complete(new ProposalOutcome.Applied(1, apply()));
     }
 
     public void refuse() {
-      complete(new RoundOutcome.NotAppended("refused by the test"));
+      complete(new ProposalOutcome.NotAppended("refused by the test"));
     }
 
     public void loseTrack(boolean applied) {
       if (applied) {
         apply();
       }
-      complete(new RoundOutcome.Unknown("lost by the test"));
+      complete(new ProposalOutcome.Unknown("lost by the test"));
     }
 
-    private void complete(RoundOutcome result) {
+    private void complete(ProposalOutcome result) {
       inFlight.decrementAndGet();
       outcome.complete(result);
     }
@@ -175,7 +175,7 @@ public final class ScriptedGroup implements ReplicationGroup {
   }
 
   @Override
-  public CompletableFuture<RoundOutcome> submit(long term, ByteBuffer payload) {
+  public CompletableFuture<ProposalOutcome> submit(long term, ByteBuffer payload) {
     inFlight.incrementAndGet();
     Submitted entry = new Submitted(term, payload);
     submitted.add(entry);

@@ -7,7 +7,7 @@ import io.ottla.cluster.membership.BrokersStatus.LeadWord;
 import io.ottla.cluster.membership.PeerTransport;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.rpc.PeerConnection;
 import io.ottla.replication.rpc.PeerService;
 import io.ottla.replication.rpc.SocketService;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 
 class ForwardingReplicationGroupTest {
   private static final int GROUP = 1;
-  private static final RoundOutcome APPLIED = new RoundOutcome.Applied(1, "local");
+  private static final ProposalOutcome APPLIED = new ProposalOutcome.Applied(1, "local");
 
   private final LocalReplica local = new LocalReplica();
   private final UnreachablePeers peers = new UnreachablePeers();
@@ -48,7 +48,7 @@ class ForwardingReplicationGroupTest {
   void aProposalForAnUnreachableLeaderIsTriedOnceAndNotAppended() throws Exception {
     group.hear(Map.of(2, leader(2, 1)));
 
-    assertThat(submit(1)).isInstanceOf(RoundOutcome.NotAppended.class);
+    assertThat(submit(1)).isInstanceOf(ProposalOutcome.NotAppended.class);
     assertThat(peers.attempts).containsExactly("2/leader");
   }
 
@@ -56,7 +56,7 @@ class ForwardingReplicationGroupTest {
   void aProposalOfAnOlderTermIsNotForwarded() throws Exception {
     group.hear(Map.of(2, leader(2, 2)));
 
-    assertThat(submit(1)).isInstanceOf(RoundOutcome.NotAppended.class);
+    assertThat(submit(1)).isInstanceOf(ProposalOutcome.NotAppended.class);
     assertThat(peers.attempts).isEmpty();
   }
 
@@ -122,7 +122,7 @@ class ForwardingReplicationGroupTest {
     assertThat(notified.await(30, TimeUnit.SECONDS)).isTrue();
   }
 
-  private RoundOutcome submit(long term) throws Exception {
+  private ProposalOutcome submit(long term) throws Exception {
     return group.submit(term, ByteBuffer.allocate(1)).get(30, TimeUnit.SECONDS);
   }
 
@@ -154,10 +154,10 @@ class ForwardingReplicationGroupTest {
     }
 
     @Override
-    public CompletableFuture<RoundOutcome> submit(long term, ByteBuffer payload) {
+    public CompletableFuture<ProposalOutcome> submit(long term, ByteBuffer payload) {
       boolean isLeader = leadership.filter(leader -> leader.term() == term).isPresent();
       return CompletableFuture.completedFuture(
-          isLeader ? APPLIED : new RoundOutcome.NotAppended("not the leader"));
+          isLeader ? APPLIED : new ProposalOutcome.NotAppended("not the leader"));
     }
 
     @Override

@@ -3,12 +3,12 @@ package io.ottla.cluster.forwarding;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.rpc.Frame;
 import io.ottla.replication.rpc.PeerConnection;
 import io.ottla.replication.rpc.PeerServer;
 import io.ottla.replication.rpc.PeerService;
-import io.ottla.replication.rpc.PeerService.Answers;
+import io.ottla.replication.rpc.PeerService.ConnectionHandler;
 import io.ottla.replication.rpc.RpcCodec;
 import io.ottla.state.partition.CommandResult;
 import java.io.IOException;
@@ -30,18 +30,18 @@ import org.junit.jupiter.api.Test;
 /** The wire of appends, cut at each byte in turn. */
 class LeaderClientTest {
   private static final InetAddress HERE = InetAddress.getLoopbackAddress();
-  private static final RoundOutcome APPLIED =
-      new RoundOutcome.Applied(
+  private static final ProposalOutcome APPLIED =
+      new ProposalOutcome.Applied(
           -1, List.of(new CommandResult.Appended(7), CommandResult.SEQUENCE_GAP));
 
   private final Queue<Integer> arrived = new ConcurrentLinkedQueue<>();
 
   @Test
   void aRoundArrivesOnceAtMostAndNeverIfItIsToldAsNotAppended() throws Exception {
-    List<RoundOutcome> outcomes = new ArrayList<>();
+    List<ProposalOutcome> outcomes = new ArrayList<>();
     try (PeerServer leader = PeerServer.start(new InetSocketAddress(HERE, 0), Optional.empty());
         ServerSocket proxy = new ServerSocket(0, 50, HERE)) {
-      leader.serve("s", new Leader());
+      leader.register("s", new Leader());
       while (!outcomes.contains(APPLIED)) {
         AtomicInteger bytesLeft = new AtomicInteger(outcomes.size());
         Thread.startVirtualThread(() -> carry(proxy, leader.address(), bytesLeft));
@@ -58,26 +58,26 @@ class LeaderClientTest {
         outcomes.add(line.submit(ByteBuffer.allocate(4).putInt(0, outcomes.size())));
         line.end();
         assertThat(line.submit(ByteBuffer.allocate(4)))
-            .isInstanceOf(RoundOutcome.NotAppended.class);
+            .isInstanceOf(ProposalOutcome.NotAppended.class);
       }
     }
     assertThat(arrived)
         .doesNotHaveDuplicates()
         .hasSizeGreaterThan(100)
-        .noneMatch(round -> outcomes.get(round) instanceof RoundOutcome.NotAppended);
+        .noneMatch(round -> outcomes.get(round) instanceof ProposalOutcome.NotAppended);
     assertThat(outcomes)
-        .hasAtLeastOneElementOfType(RoundOutcome.NotAppended.class)
-        .hasAtLeastOneElementOfType(RoundOutcome.Unknown.class);
+        .hasAtLeastOneElementOfType(ProposalOutcome.NotAppended.class)
+        .hasAtLeastOneElementOfType(ProposalOutcome.Unknown.class);
   }
 
   private final class Leader implements PeerService {
     @Override
-    public int longestRequestBytes() {
+    public int maxRequestBytes() {
       return 100;
     }
 
     @Override
-    public Answers connected() {
+    public ConnectionHandler newHandler() {
       return request -> {
         arrived.add(request.body().getInt(Long.BYTES));
         return Frame.of(request.kind(), RpcCodec.encodeResponse(LeaderRpc.RoundAnswer.of(APPLIED)));

@@ -63,7 +63,8 @@ class NodeLinksTest {
 
   /** Connects as that node does, which believes to be node 2. */
   private PeerConnection connectAs(UUID node) throws IOException {
-    String service = RaftInbox.name(cluster.clusterId(), 1) + "/" + own + "/0/" + node + "/0";
+    String service =
+        RaftInbox.serviceName(cluster.clusterId(), 1) + "/" + own + "/0/" + node + "/0";
     return PeerConnection.open(server.address(), Optional.empty(), service, LIMIT);
   }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.ReplicationSettings;
-import io.ottla.replication.remote.Cable;
+import io.ottla.replication.remote.FaultyProxy;
 import io.ottla.replication.rpc.PeerFiles;
 import io.ottla.replication.rpc.PeerTls;
 import io.ottla.security.tls.CertificateAuthority;
@@ -46,7 +46,7 @@ class SlowNodesTest {
   @TempDir private Path directory;
 
   private final ExecutorService starts = Executors.newVirtualThreadPerTaskExecutor();
-  private final List<Cable> cables = new ArrayList<>();
+  private final List<FaultyProxy> cables = new ArrayList<>();
   private final List<Nodes> nodes = new CopyOnWriteArrayList<>();
   private List<Integer> ports;
   private PeerTls tls;
@@ -65,7 +65,7 @@ class SlowNodesTest {
                 authority.certificate()));
     ports = FreePorts.find(3);
     for (int port : ports) {
-      cables.add(new Cable(() -> new InetSocketAddress("localhost", port)));
+      cables.add(new FaultyProxy(() -> new InetSocketAddress("localhost", port)));
     }
   }
 
@@ -103,14 +103,14 @@ class SlowNodesTest {
     for (Nodes node : nodes) {
       node.close();
     }
-    for (Cable cable : cables) {
+    for (FaultyProxy cable : cables) {
       cable.close();
     }
   }
 
   @Test
   void nodesFoundADeploymentAndAgreeThoughEachHandshakeTakesSixSeconds() throws Exception {
-    cables.forEach(cable -> cable.slow(Duration.ofSeconds(6), Duration.ZERO));
+    cables.forEach(cable -> cable.delayResponses(Duration.ofSeconds(6), Duration.ZERO));
 
     found();
     Nodes follower =
@@ -126,7 +126,8 @@ class SlowNodesTest {
     found();
     BrokerControl fallsSilent =
         (_, _, _) -> {
-          cables.forEach(cable -> cable.slow(Duration.ofSeconds(12), Duration.ofSeconds(12)));
+          cables.forEach(
+              cable -> cable.delayResponses(Duration.ofSeconds(12), Duration.ofSeconds(12)));
           return "a late answer";
         };
 

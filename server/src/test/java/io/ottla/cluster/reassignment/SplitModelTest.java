@@ -162,7 +162,7 @@ class SplitModelTest {
 
     void checkpointTwice() throws IOException {
       checkpoint();
-      checkpoint().durable();
+      checkpoint().releaseObsoleteFiles();
     }
   }
 
@@ -277,10 +277,10 @@ class SplitModelTest {
       for (GroupSpec group : GROUPS.subList(4, 7)) {
         Checkpoint first =
             new CheckpointStore(disk, new ReplicaFiles(child, group).checkpoints(), group.id())
-                .newest()
+                .readLatest()
                 .orElseThrow();
-        assertThat(AckWatermarks.look(disk, child, group.id()).orElseThrow().end())
-            .isEqualTo(first.place());
+        assertThat(AckWatermarks.read(disk, child, group.id()).orElseThrow().lastDurable())
+            .isEqualTo(first.termIndex());
         try (var store =
             new DataGroupStateMachine(
                 group.number(),

@@ -36,7 +36,7 @@ public final class CountedGroup implements FakeDataGroup, AutoCloseable {
       }
 
       @Override
-      public CompletableFuture<RoundOutcome> submit(long term, ByteBuffer payload) {
+      public CompletableFuture<ProposalOutcome> submit(long term, ByteBuffer payload) {
         entries.incrementAndGet();
         return group.submit(term, payload);
       }

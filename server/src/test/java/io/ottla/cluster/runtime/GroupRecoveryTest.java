@@ -204,7 +204,7 @@ class GroupRecoveryTest {
       List<String> notes = new ArrayList<>();
       for (int group = 0; group <= 3; group++) {
         UUID id = UUID.fromString(raftGroup(data, 1, group).getFileName().toString());
-        notes.add(group + ": " + AckWatermarks.look(disk, broker(data, broker), id));
+        notes.add(group + ": " + AckWatermarks.read(disk, broker(data, broker), id));
       }
       files.put("broker-%d/acked".formatted(broker), notes.toString());
     }

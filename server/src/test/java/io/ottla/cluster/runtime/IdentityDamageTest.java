@@ -327,7 +327,7 @@ class IdentityDamageTest {
     List<Broker> brokers = deployment.deployment().find("c1").orElseThrow().brokers();
     long waiting =
         brokers.stream()
-            .flatMap(broker -> broker.raft().flatMap(raft -> raft.whyBehind(0)).stream())
+            .flatMap(broker -> broker.raft().flatMap(raft -> raft.outOfSyncReason(0)).stream())
             .filter(why -> why.contains("is rebuilt"))
             .count();
     return waiting * 2 > brokers.size();

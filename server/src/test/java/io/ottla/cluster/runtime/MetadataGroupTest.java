@@ -6,7 +6,7 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.ReplicationGroup;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
@@ -66,9 +66,9 @@ class MetadataGroupTest {
     }
 
     @Override
-    public CompletableFuture<RoundOutcome> submit(long term, ByteBuffer payload) {
+    public CompletableFuture<ProposalOutcome> submit(long term, ByteBuffer payload) {
       submitted.incrementAndGet();
-      return CompletableFuture.completedFuture(new RoundOutcome.Unknown("lost by the test"));
+      return CompletableFuture.completedFuture(new ProposalOutcome.Unknown("lost by the test"));
     }
 
     @Override
@@ -115,10 +115,10 @@ class MetadataGroupTest {
     }
 
     @Override
-    public CompletableFuture<RoundOutcome> submit(long ofTerm, ByteBuffer payload) {
+    public CompletableFuture<ProposalOutcome> submit(long ofTerm, ByteBuffer payload) {
       return term.getAndIncrement() == 1
           ? new CompletableFuture<>()
-          : CompletableFuture.completedFuture(new RoundOutcome.Applied(2, applied(payload)));
+          : CompletableFuture.completedFuture(new ProposalOutcome.Applied(2, applied(payload)));
     }
 
     private static MetadataResult applied(ByteBuffer payload) {

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Set;
 
 /** What brokers have promised so far, to clients and to each other. Thread-safe. */
-final class PowerHistory implements JournalMirror.Witness {
+final class PowerHistory implements JournalMirror.DurabilityListener {
   private final List<Event> events = new ArrayList<>();
   private final Map<Path, Long> forced = new HashMap<>();
   private final Map<Path, Long> cuts = new HashMap<>();
@@ -61,7 +61,7 @@ final class PowerHistory implements JournalMirror.Witness {
 
   /** A journal that will be cut counts up to the cut only, until that is done. */
   @Override
-  public synchronized void forced(Path journal, long index) {
+  public synchronized void onFsync(Path journal, long index) {
     Long cut = cuts.get(journal);
     if (cut != null && index <= cut) {
       cuts.remove(journal);
@@ -70,20 +70,20 @@ final class PowerHistory implements JournalMirror.Witness {
   }
 
   @Override
-  public synchronized void cut(Path journal, long index) {
+  public synchronized void onTruncate(Path journal, long index) {
     cuts.merge(journal, index, Math::min);
     forced.computeIfPresent(journal, (_, before) -> Math.min(before, index));
   }
 
   /** Another replica's copy takes the journal's place: its checkpoint counts instead. */
   @Override
-  public synchronized void replaced(Path journal) {
+  public synchronized void onReplace(Path journal) {
     forced.remove(journal);
     cuts.remove(journal);
   }
 
   @Override
-  public synchronized void voted(String group, String voter, long term, String candidate) {
+  public synchronized void onVote(String group, String voter, long term, String candidate) {
     votes.merge(
         voter(group, voter),
         new Vote(term, candidate),
@@ -92,7 +92,7 @@ final class PowerHistory implements JournalMirror.Witness {
 
   synchronized void mayBeLost(Path journal) {
     mayBeLost.add(journal);
-    replaced(journal);
+    onReplace(journal);
   }
 
   synchronized void isWhole(Path journal) {

@@ -7,8 +7,8 @@ import io.ottla.cluster.runtime.PowerHistory.Promised;
 import io.ottla.cluster.runtime.PowerHistory.Vote;
 import io.ottla.cluster.runtime.PowerLife.Shape;
 import io.ottla.platform.disk.Disk;
-import io.ottla.replication.StartedReplicas;
-import io.ottla.replication.StartedReplicas.Started;
+import io.ottla.replication.StartupSimulator;
+import io.ottla.replication.StartupSimulator.RecoveredReplica;
 import io.ottla.replication.api.Entry;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.DataGroupStateMachine;
@@ -47,20 +47,20 @@ final class PowerJudge {
 
   /** Fails if a promise is broken. Changes the disk, as a start does. */
   void judge(Disk disk, Promised promised, String as) throws IOException {
-    List<Started> all =
-        new StartedReplicas(disk, shape.clusterId(), shape.groups(), this::broker)
+    List<RecoveredReplica> all =
+        new StartupSimulator(disk, shape.clusterId(), shape.groups(), this::broker)
             .start(List.of(1, 2, 3));
-    for (Started replica : all) {
+    for (RecoveredReplica replica : all) {
       judgeReplica(replica, promised, as);
     }
     for (var group : shape.groups()) {
-      List<Started> whole = new ArrayList<>(all);
+      List<RecoveredReplica> whole = new ArrayList<>(all);
       whole.removeIf(r -> r.spec().number() != group.number() || r.loss().isPresent());
       assertThat(whole.size()).as("%s: whole replicas of %s", as, group).isGreaterThan(1);
       // A majority elects whoever has no less than one of the others.
       whole.sort(
-          Comparator.comparingLong(Started::endTerm)
-              .thenComparingLong(Started::endIndex)
+          Comparator.comparingLong(RecoveredReplica::endTerm)
+              .thenComparingLong(RecoveredReplica::endIndex)
               .reversed());
       assertSameEntries(whole, as);
       if (group.number() > 0) {
@@ -75,16 +75,17 @@ final class PowerJudge {
     return cluster.resolve("broker-" + id);
   }
 
-  private Path journal(Started replica) {
-    return broker(replica.broker())
+  private Path journal(RecoveredReplica replica) {
+    return broker(replica.brokerId())
         .resolve("raft")
         .resolve(replica.spec().id().toString())
         .resolve("current");
   }
 
-  private void judgeReplica(Started replica, Promised promised, String as) {
+  private void judgeReplica(RecoveredReplica replica, Promised promised, String as) {
     Path journal = journal(replica);
-    String what = "%s: broker %d group %d".formatted(as, replica.broker(), replica.spec().number());
+    String what =
+        "%s: broker %d group %d".formatted(as, replica.brokerId(), replica.spec().number());
     if (promised.mayBeLost().contains(journal)) {
       return;
     }
@@ -97,7 +98,7 @@ final class PowerJudge {
             .votes()
             .get(
                 PowerHistory.voter(
-                    replica.spec().id().toString(), shape.clusterId() + "-" + replica.broker()));
+                    replica.spec().id().toString(), shape.clusterId() + "-" + replica.brokerId()));
     if (vote != null) {
       assertThat(replica.term())
           .as("%s: term of its vote %s", what, vote)
@@ -109,9 +110,9 @@ final class PowerJudge {
   }
 
   /** An index and a term make one entry, wherever it is. */
-  private static void assertSameEntries(List<Started> replicas, String as) {
+  private static void assertSameEntries(List<RecoveredReplica> replicas, String as) {
     Map<String, ByteBuffer> seen = new HashMap<>();
-    for (Started replica : replicas) {
+    for (RecoveredReplica replica : replicas) {
       for (Entry entry : replica.entries()) {
         ByteBuffer before = seen.putIfAbsent(entry.term() + "/" + entry.index(), entry.payload());
         assertThat(before == null || before.equals(entry.payload()))
@@ -123,14 +124,15 @@ final class PowerJudge {
 
   /** Replays all that the replica has, as if it were elected and committed it. */
   private void judgeState(
-      Disk disk, Started replica, boolean electable, Promised promised, String as)
+      Disk disk, RecoveredReplica replica, boolean electable, Promised promised, String as)
       throws IOException {
-    String what = "%s: broker %d group %d".formatted(as, replica.broker(), replica.spec().number());
+    String what =
+        "%s: broker %d group %d".formatted(as, replica.brokerId(), replica.spec().number());
     var store =
         new DataGroupStateMachine(
             replica.spec().number(),
             disk,
-            PartitionDirectories.open(disk, broker(replica.broker())),
+            PartitionDirectories.open(disk, broker(replica.brokerId())),
             new OpenFileCache(50),
             PartitionListener.NONE);
     try {

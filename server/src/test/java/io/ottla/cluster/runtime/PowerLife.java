@@ -124,7 +124,7 @@ final class PowerLife {
       model.forceDirectory(above);
     }
     for (int time = 0; time < times; time++) {
-      JournalMirror.mirror(root, model, history);
+      JournalMirror.register(root, model, history);
       Killed killed;
       try (var deployment = TestDeployment.open(config(new MirroredDisk(model), root))) {
         if (time == 0) {
@@ -133,7 +133,7 @@ final class PowerLife {
         killed = live(deployment, each, instantsEach);
       } finally {
         model.setOperationListener(() -> {});
-        JournalMirror.forget(root);
+        JournalMirror.unregister(root);
       }
       // The page cache survives a kill, and what it holds is still not forced.
       Disk real = new SystemDisk();

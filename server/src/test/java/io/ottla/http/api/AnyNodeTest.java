@@ -158,7 +158,7 @@ class AnyNodeTest {
                 .getFirst()
                 .raft()
                 .orElseThrow()
-                .rebuildsBegun())
+                .rebuildsStarted())
         .as("it was moved, and not rebuilt")
         .isZero();
     assertThat(get("/search?topic=$").findValuesAsString("value")).hasSize(3);

@@ -99,12 +99,12 @@ final class ServedDeployment implements AutoCloseable {
         tests.firstElectionTimeoutMax(),
         tests.journalSegmentBytes(),
         tests.journalPreallocateBytes(),
-        tests.checkpointEveryBytes(),
-        tests.checkpointEvery(),
-        tests.keepForLaggingBytes(),
-        tests.keepForLaggingEntries(),
-        tests.stalledAfter(),
-        tests.balanceEvery());
+        tests.checkpointIntervalBytes(),
+        tests.checkpointInterval(),
+        tests.lagRetentionBytes(),
+        tests.lagRetentionEntries(),
+        tests.stallTimeout(),
+        tests.leaderBalanceInterval());
   }
 
   int port() {

@@ -112,7 +112,7 @@ class SplitTest {
         .hasSize(3 * PARTITIONS);
     assertThat(nodes.deployment(2).all().getFirst().places().here())
         .hasSize(2)
-        .allMatch(broker -> broker.raft().orElseThrow().rebuildsBegun() == 0);
+        .allMatch(broker -> broker.raft().orElseThrow().rebuildsStarted() == 0);
   }
 
   private void publish(int offset, String event, String query) {

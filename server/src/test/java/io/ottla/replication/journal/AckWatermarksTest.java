@@ -22,12 +22,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 class AckWatermarksTest {
   private static final UUID GROUP = new UUID(1, 2);
-  private static final int UNFORCED_SLOT_AT = 128 * 1024;
+  private static final int UNSYNCED_SLOT_POSITION = 128 * 1024;
 
   @TempDir Path directory;
   private final Disk disk = new SystemDisk();
 
-  private static AckWatermark note(long term, long index) {
+  private static AckWatermark watermark(long term, long index) {
     return new AckWatermark(
         TermIndex.valueOf(term, index),
         TermIndex.valueOf(term, index - 1),
@@ -37,47 +37,49 @@ class AckWatermarksTest {
   }
 
   private void write(long index) throws IOException {
-    try (AckWatermarks notes = AckWatermarks.open(disk, directory, 1)) {
-      notes.change(GROUP, _ -> note(3, index));
+    try (AckWatermarks watermarks = AckWatermarks.open(disk, directory, 1)) {
+      watermarks.update(GROUP, _ -> watermark(3, index));
     }
   }
 
   @Test
-  void whatWasNotedIsThereAfterAnewOpen() throws Exception {
-    try (AckWatermarks notes = AckWatermarks.open(disk, directory, 1)) {
-      assertThat(notes.foundWhole()).isFalse();
-      assertThat(notes.of(GROUP)).isEmpty();
+  void watermarkSurvivesReopen() throws Exception {
+    try (AckWatermarks watermarks = AckWatermarks.open(disk, directory, 1)) {
+      assertThat(watermarks.wasLoadedIntact()).isFalse();
+      assertThat(watermarks.forGroup(GROUP)).isEmpty();
       for (int index = 1; index <= 5; index++) {
-        int now = index;
-        notes.change(GROUP, _ -> note(3, now));
+        int currentIndex = index;
+        watermarks.update(GROUP, _ -> watermark(3, currentIndex));
       }
     }
 
-    try (AckWatermarks notes = AckWatermarks.open(disk, directory, 1)) {
-      assertThat(notes.foundWhole()).isTrue();
-      assertThat(notes.of(GROUP)).contains(note(3, 5));
-      notes.rebuilt(GROUP, TermIndex.valueOf(2, 9));
-      assertThat(notes.of(GROUP).orElseThrow().end()).isEqualTo(TermIndex.valueOf(2, 9));
+    try (AckWatermarks watermarks = AckWatermarks.open(disk, directory, 1)) {
+      assertThat(watermarks.wasLoadedIntact()).isTrue();
+      assertThat(watermarks.forGroup(GROUP)).contains(watermark(3, 5));
+      watermarks.recordRebuild(GROUP, TermIndex.valueOf(2, 9));
+      assertThat(watermarks.forGroup(GROUP).orElseThrow().lastDurable())
+          .isEqualTo(TermIndex.valueOf(2, 9));
     }
   }
 
-  /** A start believes the later of the two, so an older end would condemn the replica again. */
+  /** Startup uses the later of the two positions, so a stale one would trigger another rebuild. */
   @Test
-  void aRebuildTakesBackTheBrokersOwnEndAmongTheMembersToo() throws Exception {
+  void rebuildResetsBothJournalEndAndOwnMemberEntry() throws Exception {
     TermIndex checkpoint = TermIndex.valueOf(2, 9);
     write(5);
 
-    try (AckWatermarks notes = AckWatermarks.open(disk, directory, 1)) {
-      notes.rebuilt(GROUP, checkpoint);
+    try (AckWatermarks watermarks = AckWatermarks.open(disk, directory, 1)) {
+      watermarks.recordRebuild(GROUP, checkpoint);
     }
 
-    AckWatermark note = AckWatermarks.look(disk, directory, GROUP).orElseThrow();
-    assertThat(note.end()).isEqualTo(checkpoint);
-    assertThat(note.members()).isEqualTo(Map.of(1, checkpoint, 2, TermIndex.INITIAL_VALUE));
+    AckWatermark watermark = AckWatermarks.read(disk, directory, GROUP).orElseThrow();
+    assertThat(watermark.lastDurable()).isEqualTo(checkpoint);
+    assertThat(watermark.lastDurableByMember())
+        .isEqualTo(Map.of(1, checkpoint, 2, TermIndex.INITIAL_VALUE));
   }
 
   @Test
-  void aTornWriteLeavesTheNoteBeforeIt() throws Exception {
+  void tornWritePreservesPreviousWatermark() throws Exception {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     Random random = new Random(seed);
     Path file = directory.resolve("acked");
@@ -87,17 +89,18 @@ class AckWatermarksTest {
       write(index);
       byte[] after = Files.readAllBytes(file);
       byte[] torn = after.clone();
-      int changed = 0;
-      while (changed < before.length && before[changed] == after[changed]) {
-        changed++;
+      int firstChangedByte = 0;
+      while (firstChangedByte < before.length
+          && before[firstChangedByte] == after[firstChangedByte]) {
+        firstChangedByte++;
       }
-      for (int i = changed + random.nextInt(60); i < torn.length; i++) {
+      for (int i = firstChangedByte + random.nextInt(60); i < torn.length; i++) {
         torn[i] = i < before.length ? before[i] : 0;
       }
       Files.write(file, torn);
 
-      try (AckWatermarks notes = AckWatermarks.open(disk, directory, 1)) {
-        assertThat(notes.of(GROUP).orElseThrow().end().getIndex())
+      try (AckWatermarks watermarks = AckWatermarks.open(disk, directory, 1)) {
+        assertThat(watermarks.forGroup(GROUP).orElseThrow().lastDurable().getIndex())
             .as("seed %d", seed)
             .isBetween(index - 1L, (long) index);
       }
@@ -105,99 +108,106 @@ class AckWatermarksTest {
     }
   }
 
-  /** A process that ends keeps what it wrote; a power cut keeps at least what was forced. */
+  /**
+   * All writes survive a process crash, but only fsynced writes are sure to survive a power
+   * failure.
+   */
   @Test
-  void whateverBecomesOfTheUnforcedSlotTheForcedNoteIsThere() throws Exception {
+  void fsyncedWatermarkSurvivesCorruptionOfUnsyncedSlot() throws Exception {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     Random random = new Random(seed);
     Path path = directory.resolve("acked");
-    long written = 0;
-    long forced = 0;
-    for (int life = 0; life < 200; life++) {
-      AckWatermarkFile.Opened opened = AckWatermarkFile.open(disk, directory);
-      if (written > 0) {
-        long found = opened.notes().orElseThrow().get(GROUP).end().getIndex();
-        assertThat(found).as("seed %d", seed).isBetween(forced, written);
-        written = found;
+    long writtenIndex = 0;
+    long fsyncedIndex = 0;
+    for (int restart = 0; restart < 200; restart++) {
+      AckWatermarkFile.OpenResult opened = AckWatermarkFile.open(disk, directory);
+      if (writtenIndex > 0) {
+        long recoveredIndex = opened.watermarks().orElseThrow().get(GROUP).lastDurable().getIndex();
+        assertThat(recoveredIndex).as("seed %d", seed).isBetween(fsyncedIndex, writtenIndex);
+        writtenIndex = recoveredIndex;
       }
       for (int writes = random.nextInt(5); writes >= 0; writes--) {
-        written++;
+        writtenIndex++;
         if (random.nextInt(3) > 0) {
-          opened.file().writeUnforced(Map.of(GROUP, note(3, written)));
+          opened.file().writeWithoutSync(Map.of(GROUP, watermark(3, writtenIndex)));
         } else {
-          opened.file().write(Map.of(GROUP, note(3, written)));
-          forced = written;
+          opened.file().write(Map.of(GROUP, watermark(3, writtenIndex)));
+          fsyncedIndex = writtenIndex;
         }
       }
       opened.file().close();
       byte[] bytes = Files.readAllBytes(path);
-      if (forced > 0 && bytes.length > UNFORCED_SLOT_AT && random.nextBoolean()) {
-        int length = bytes.length - UNFORCED_SLOT_AT;
-        // A bit that is flipped in two lives would make the slot whole again.
-        bytes[UNFORCED_SLOT_AT + random.nextInt(length)]++;
+      if (fsyncedIndex > 0 && bytes.length > UNSYNCED_SLOT_POSITION && random.nextBoolean()) {
+        int length = bytes.length - UNSYNCED_SLOT_POSITION;
+        // Increment the byte, because flipping the same bit in two iterations would undo the
+        // corruption.
+        bytes[UNSYNCED_SLOT_POSITION + random.nextInt(length)]++;
         Files.write(path, bytes);
       }
     }
-    assertThat(forced).isPositive();
+    assertThat(fsyncedIndex).isPositive();
   }
 
   @Test
-  void aNoteThatWasWrittenUnforcedIsForcedWhenNothingChangesAnyMore() throws Exception {
-    try (AckWatermarks notes = AckWatermarks.open(disk, directory, 1)) {
-      notes.every(
-          Duration.ofMillis(5), IdleTracker.ALWAYS_ACTIVE, _ -> Map.of(GROUP, note(3, 7)), e -> {});
+  void unsyncedWatermarkIsFsyncedOnceItStopsChanging() throws Exception {
+    try (AckWatermarks watermarks = AckWatermarks.open(disk, directory, 1)) {
+      watermarks.startPeriodicWrites(
+          Duration.ofMillis(5),
+          IdleTracker.ALWAYS_ACTIVE,
+          _ -> Map.of(GROUP, watermark(3, 7)),
+          e -> {});
 
-      Awaitility.await().until(() -> forcedIndex() == 7);
+      Awaitility.await().until(() -> readFsyncedIndex() == 7);
     }
   }
 
   @Test
-  void theNameOfAFileThatAnUnforcedNoteMadeIsForcedWithTheNextNote() throws Exception {
-    SimulatedDisk forgetful = diskWithDirectory();
-    AckWatermarkFile file = AckWatermarkFile.open(forgetful, directory).file();
-    file.writeUnforced(Map.of(GROUP, note(3, 1)));
-    file.write(Map.of(GROUP, note(3, 2)));
+  void durableWriteFsyncsDirectoryEntryCreatedByUnsyncedWrite() throws Exception {
+    SimulatedDisk simulatedDisk = diskWithDirectory();
+    AckWatermarkFile file = AckWatermarkFile.open(simulatedDisk, directory).file();
+    file.writeWithoutSync(Map.of(GROUP, watermark(3, 1)));
+    file.write(Map.of(GROUP, watermark(3, 2)));
 
-    assertSurvivesPowerCuts(forgetful, note(3, 2));
+    assertSurvivesPowerFailures(simulatedDisk, watermark(3, 2));
   }
 
   @Test
-  void aNoteThatAKilledProcessLeftIsForcedBeforeItCounts() throws Exception {
-    SimulatedDisk forgetful = diskWithDirectory();
-    AckWatermarkFile file = AckWatermarkFile.open(forgetful, directory).file();
-    file.write(Map.of(GROUP, note(3, 1)));
-    file.writeUnforced(Map.of(GROUP, note(3, 2)));
+  void watermarkOfKilledProcessIsFsyncedBeforeUse() throws Exception {
+    SimulatedDisk simulatedDisk = diskWithDirectory();
+    AckWatermarkFile file = AckWatermarkFile.open(simulatedDisk, directory).file();
+    file.write(Map.of(GROUP, watermark(3, 1)));
+    file.writeWithoutSync(Map.of(GROUP, watermark(3, 2)));
     file.close();
 
-    try (AckWatermarks notes = AckWatermarks.open(forgetful, directory, 1)) {
-      assertThat(notes.of(GROUP)).contains(note(3, 2));
-      notes.change(GROUP, same -> same);
+    try (AckWatermarks watermarks = AckWatermarks.open(simulatedDisk, directory, 1)) {
+      assertThat(watermarks.forGroup(GROUP)).contains(watermark(3, 2));
+      watermarks.update(GROUP, unchanged -> unchanged);
     }
-    assertSurvivesPowerCuts(forgetful, note(3, 2));
+    assertSurvivesPowerFailures(simulatedDisk, watermark(3, 2));
   }
 
   private SimulatedDisk diskWithDirectory() throws IOException {
-    SimulatedDisk forgetful = new SimulatedDisk();
-    forgetful.createDirectories(directory);
+    SimulatedDisk simulatedDisk = new SimulatedDisk();
+    simulatedDisk.createDirectories(directory);
     for (Path path = directory; path != null; path = path.getParent()) {
-      forgetful.forceDirectory(path);
+      simulatedDisk.forceDirectory(path);
     }
-    return forgetful;
+    return simulatedDisk;
   }
 
-  private void assertSurvivesPowerCuts(SimulatedDisk disk, AckWatermark expected)
+  private void assertSurvivesPowerFailures(SimulatedDisk disk, AckWatermark expected)
       throws IOException {
     for (int seed = 0; seed < 50; seed++) {
-      SimulatedDisk after = disk.fork();
-      after.powerCycle(new Random(seed));
-      assertThat(AckWatermarks.look(after, directory, GROUP))
+      SimulatedDisk crashedDisk = disk.fork();
+      crashedDisk.powerCycle(new Random(seed));
+      assertThat(AckWatermarks.read(crashedDisk, directory, GROUP))
           .as("seed %d", seed)
           .contains(expected);
     }
   }
 
-  /** What the forced slots say; 0 while they say nothing. */
-  private long forcedIndex() throws IOException {
+  /** Returns the end index stored in the fsynced slots, or 0 if they are empty. */
+  private long readFsyncedIndex() throws IOException {
     Path path = directory.resolve("acked");
     if (!Files.exists(path)) {
       return 0;
@@ -205,12 +215,15 @@ class AckWatermarksTest {
     byte[] bytes = Files.readAllBytes(path);
     Path copy = Files.createDirectories(directory.resolve("copy"));
     Files.write(
-        copy.resolve("acked"), Arrays.copyOf(bytes, Math.min(bytes.length, UNFORCED_SLOT_AT)));
-    return AckWatermarks.look(disk, copy, GROUP).map(note -> note.end().getIndex()).orElse(0L);
+        copy.resolve("acked"),
+        Arrays.copyOf(bytes, Math.min(bytes.length, UNSYNCED_SLOT_POSITION)));
+    return AckWatermarks.read(disk, copy, GROUP)
+        .map(watermark -> watermark.lastDurable().getIndex())
+        .orElse(0L);
   }
 
   @Test
-  void aDamagedFileIsSetAsideAndSaysNothing() throws Exception {
+  void corruptFileIsQuarantinedAndTreatedAsEmpty() throws Exception {
     write(1);
     Path file = directory.resolve("acked");
     byte[] bytes = Files.readAllBytes(file);
@@ -219,9 +232,9 @@ class AckWatermarksTest {
     }
     Files.write(file, bytes);
 
-    try (AckWatermarks notes = AckWatermarks.open(disk, directory, 1)) {
-      assertThat(notes.foundWhole()).isFalse();
-      assertThat(notes.of(GROUP)).isEmpty();
+    try (AckWatermarks watermarks = AckWatermarks.open(disk, directory, 1)) {
+      assertThat(watermarks.wasLoadedIntact()).isFalse();
+      assertThat(watermarks.forGroup(GROUP)).isEmpty();
     }
 
     assertThat(directory.resolve("acked.damaged")).hasBinaryContent(bytes);

@@ -16,7 +16,7 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 
-/** The bytes that Ottla writes into Ratis' journal, and beside it. */
+/** Golden-file test of the formats that Ottla writes into the Ratis journal and next to it. */
 class JournalFormatsTest {
   private static final Path BROKER = Path.of("/broker");
   private static final UUID GROUP = new UUID(1, 2);
@@ -25,7 +25,7 @@ class JournalFormatsTest {
   private final Golden golden = Golden.named("journal");
 
   @Test
-  void envelopesNotesAndCheckpointsKeepTheirBytes() throws IOException {
+  void envelopeWatermarkAndCheckpointFormatsAreStable() throws IOException {
     disk.createDirectories(BROKER);
 
     addEnvelope("an entry with a stamp", 6);
@@ -33,11 +33,11 @@ class JournalFormatsTest {
     new TruncationMarker(40, 7).write(disk, BROKER.resolve("current"));
     addFile(BROKER.resolve("cut"));
 
-    AckWatermarkFile notes = AckWatermarkFile.open(disk, BROKER).file();
-    notes.write(noted(41));
-    notes.write(noted(42));
-    notes.writeUnforced(noted(43));
-    notes.close();
+    AckWatermarkFile watermarkFile = AckWatermarkFile.open(disk, BROKER).file();
+    watermarkFile.write(watermarksAt(41));
+    watermarkFile.write(watermarksAt(42));
+    watermarkFile.writeWithoutSync(watermarksAt(43));
+    watermarkFile.close();
     addFile(BROKER.resolve("acked"));
 
     Path checkpoints = BROKER.resolve("checkpoints/1");
@@ -49,7 +49,7 @@ class JournalFormatsTest {
     golden.verify();
   }
 
-  private static Map<UUID, AckWatermark> noted(long index) {
+  private static Map<UUID, AckWatermark> watermarksAt(long index) {
     TermIndex end = TermIndex.valueOf(7, index);
     var members = Map.of(2, TermIndex.valueOf(6, 39));
     return Map.of(

@@ -5,142 +5,180 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A group of three replicas at one moment, and what was promised until then. Immutable.
+ * One state of the model: a group of three replicas, and the history needed to check Raft's safety
+ * properties. Immutable.
  *
- * @param replicas the replicas by place. Behind them is the node that was replaced, if there is
- *     one; it still runs
- * @param replaced the place of the node that was replaced; -1 if there is none
- * @param leaders the process that was elected in each term, from 1, as one digit per term; 0 for
- *     none
- * @param acked the entries that were committed, and so acked to clients
- * @param ackedIn the newest term in which a leader has committed
- * @param lostDisks the number of disks that were lost
- * @param broken what is wrong; empty if nothing is
+ * <p>A <em>slot</em> is one of the three memberships of the group. A <em>process</em> is an index
+ * into {@code replicas}, and equals its slot except for a replaced node.
+ *
+ * @param replicas the replicas by slot, followed by the replaced node, if any, which keeps running
+ * @param replacedSlot the slot of the replaced node, or -1 if there is none
+ * @param termsWithLeader one digit per term, starting at term 1: 1 if a leader was elected,
+ *     otherwise 0
+ * @param ackedLog the entries that were committed and therefore acked to clients
+ * @param lastCommitTerm the highest term in which a leader has committed an entry
+ * @param lostDisks the number of disks lost so far
+ * @param violation a description of the safety violation, or an empty string if there is none
  */
 record Group(
     List<Replica> replicas,
-    int replaced,
-    String leaders,
-    String acked,
-    int ackedIn,
+    int replacedSlot,
+    String termsWithLeader,
+    String ackedLog,
+    int lastCommitTerm,
     int lostDisks,
-    String broken) {
-  static final int PLACES = 3;
+    String violation) {
+  static final int SLOTS = 3;
 
   Group {
     replicas = List.copyOf(replicas);
   }
 
-  static Group fresh(int terms) {
+  static Group initial(int maxTerm) {
     return new Group(
-        List.of(Replica.NEW, Replica.NEW, Replica.NEW), -1, "0".repeat(terms), "", 0, 0, "");
+        List.of(Replica.INITIAL, Replica.INITIAL, Replica.INITIAL),
+        -1,
+        "0".repeat(maxTerm),
+        "",
+        0,
+        0,
+        "");
   }
 
   Replica replica(int process) {
     return replicas.get(process);
   }
 
-  int place(int process) {
-    return process == PLACES ? replaced : process;
+  int slotOf(int process) {
+    return process == SLOTS ? replacedSlot : process;
   }
 
   /**
-   * Returns whether two processes take messages from each other. The replaced node and its heir
-   * have the same place, and each other node speaks with one of them.
+   * Returns whether two processes accept each other's messages. A replaced node and its replacement
+   * have the same slot, and every other node communicates with exactly one of them.
    */
-  boolean speak(int one, int other) {
-    return place(one) != place(other) && accepts(one, other) && accepts(other, one);
+  boolean canCommunicate(int process, int other) {
+    return slotOf(process) != slotOf(other) && accepts(process, other) && accepts(other, process);
   }
 
   private boolean accepts(int process, int other) {
-    boolean isInQuestion = replaced >= 0 && place(other) == replaced;
-    return !isInQuestion || replica(process).knowsHeir() == (other != PLACES);
+    boolean isReplacedSlot = replacedSlot >= 0 && slotOf(other) == replacedSlot;
+    return !isReplacedSlot || replica(process).acceptsReplacement() == (other != SLOTS);
   }
 
-  Group with(int process, Replica changed) {
-    List<Replica> all = new ArrayList<>(replicas);
-    all.set(process, changed);
-    return new Group(all, replaced, leaders, acked, ackedIn, lostDisks, broken);
+  Group withReplica(int process, Replica newReplica) {
+    List<Replica> newReplicas = new ArrayList<>(replicas);
+    newReplicas.set(process, newReplica);
+    return new Group(
+        newReplicas, replacedSlot, termsWithLeader, ackedLog, lastCommitTerm, lostDisks, violation);
   }
 
-  /** Returns the same group with replicas that are shared by all groups, which saves memory. */
-  Group with(Map<Replica, Replica> shared) {
-    List<Replica> all = new ArrayList<>(replicas);
-    all.replaceAll(each -> shared.computeIfAbsent(each, same -> same));
-    return new Group(all, replaced, leaders, acked, ackedIn, lostDisks, broken);
+  /**
+   * Returns an equal state whose replicas are canonical instances from the pool, to save memory.
+   */
+  Group intern(Map<Replica, Replica> pool) {
+    List<Replica> newReplicas = new ArrayList<>(replicas);
+    newReplicas.replaceAll(replica -> pool.computeIfAbsent(replica, key -> key));
+    return new Group(
+        newReplicas, replacedSlot, termsWithLeader, ackedLog, lastCommitTerm, lostDisks, violation);
   }
 
-  Group withLost(int process, Replica rest) {
-    Group now = with(process, rest);
-    return new Group(now.replicas, replaced, leaders, acked, ackedIn, lostDisks + 1, broken);
+  Group withDataLoss(int process, Replica remainingState) {
+    Group updated = withReplica(process, remainingState);
+    return new Group(
+        updated.replicas,
+        replacedSlot,
+        termsWithLeader,
+        ackedLog,
+        lastCommitTerm,
+        lostDisks + 1,
+        violation);
   }
 
-  /** Gives a place to a new node. The former one goes on as the last process. */
-  Group withReplaced(int place, Replica heir) {
-    List<Replica> all = new ArrayList<>(replicas);
-    all.set(place, heir);
-    all.add(replica(place));
-    return new Group(all, place, leaders, acked, ackedIn, lostDisks + 1, broken);
+  /** Assigns a slot to a new node. The replaced node keeps running as the last process. */
+  Group withReplacement(int slot, Replica replacement) {
+    List<Replica> newReplicas = new ArrayList<>(replicas);
+    newReplicas.set(slot, replacement);
+    newReplicas.add(replica(slot));
+    return new Group(
+        newReplicas, slot, termsWithLeader, ackedLog, lastCommitTerm, lostDisks + 1, violation);
   }
 
-  /** Notes an election. One leader per term; and it has all that was committed in older terms. */
+  /**
+   * Records an election. Checks that the term has no other leader (Election Safety) and that the
+   * leader has all entries committed in earlier terms (Leader Completeness).
+   */
   Group withLeader(int process, Replica leader) {
     int term = leader.term();
-    String wrong = "";
-    if (leaders.charAt(term - 1) != '0') {
-      wrong = "two leaders in term " + term;
-    } else if (term > ackedIn && !leader.log().startsWith(acked)) {
-      wrong = "the leader of term " + term + " lacks acked entries";
+    String newViolation = "";
+    if (termsWithLeader.charAt(term - 1) != '0') {
+      newViolation = "two leaders in term " + term;
+    } else if (term > lastCommitTerm && !leader.log().startsWith(ackedLog)) {
+      newViolation = "the leader of term " + term + " lacks acked entries";
     }
-    String more = leaders.substring(0, term - 1) + '1' + leaders.substring(term);
+    String newTermsWithLeader =
+        termsWithLeader.substring(0, term - 1) + '1' + termsWithLeader.substring(term);
     return new Group(
-        with(process, leader).replicas, replaced, more, acked, ackedIn, lostDisks, wrong);
+        withReplica(process, leader).replicas,
+        replacedSlot,
+        newTermsWithLeader,
+        ackedLog,
+        lastCommitTerm,
+        lostDisks,
+        newViolation);
   }
 
-  /** Notes a commit. It contradicts none before, and later leaders have its entries. */
+  /**
+   * Records a commit. Checks that it is consistent with earlier commits and that the leaders of
+   * later terms have its entries.
+   */
   Group withCommit(int process, Replica leader) {
     String entries = leader.log().substring(0, leader.committed());
-    boolean isMore = entries.length() > acked.length();
-    String wrong = "";
-    if (isMore ? !entries.startsWith(acked) : !acked.startsWith(entries)) {
-      wrong = "two leaders have committed different entries";
+    boolean extendsAckedLog = entries.length() > ackedLog.length();
+    String newViolation = "";
+    if (extendsAckedLog ? !entries.startsWith(ackedLog) : !ackedLog.startsWith(entries)) {
+      newViolation = "two leaders have committed different entries";
     }
     for (Replica other : replicas) {
-      if (other.leads() && other.term() > leader.term() && !other.log().startsWith(entries)) {
-        wrong = "the leader of term " + other.term() + " lacks entries that are committed now";
+      if (other.isLeader() && other.term() > leader.term() && !other.log().startsWith(entries)) {
+        newViolation = "the leader of term " + other.term() + " lacks newly committed entries";
       }
     }
     return new Group(
-        with(process, leader).replicas,
-        replaced,
-        leaders,
-        isMore ? entries : acked,
-        Math.max(ackedIn, leader.term()),
+        withReplica(process, leader).replicas,
+        replacedSlot,
+        termsWithLeader,
+        extendsAckedLog ? entries : ackedLog,
+        Math.max(lastCommitTerm, leader.term()),
         lostDisks,
-        wrong);
+        newViolation);
   }
 
-  /** Does the same as the generated method, which is slow before Java has compiled it well. */
+  /** Equivalent to the generated method, which is slow until the JIT compiler has optimized it. */
   @Override
   public boolean equals(Object other) {
     return other instanceof Group that
-        && replaced == that.replaced
-        && ackedIn == that.ackedIn
+        && replacedSlot == that.replacedSlot
+        && lastCommitTerm == that.lastCommitTerm
         && lostDisks == that.lostDisks
         && replicas.equals(that.replicas)
-        && leaders.equals(that.leaders)
-        && acked.equals(that.acked)
-        && broken.equals(that.broken);
+        && termsWithLeader.equals(that.termsWithLeader)
+        && ackedLog.equals(that.ackedLog)
+        && violation.equals(that.violation);
   }
 
   @Override
   public int hashCode() {
-    int numbers = (replaced * 8 + ackedIn) * 8 + lostDisks;
-    return ((numbers * 31 + replicas.hashCode()) * 31 + leaders.hashCode()) * 31 + acked.hashCode();
+    int packedFields = (replacedSlot * 8 + lastCommitTerm) * 8 + lostDisks;
+    return ((packedFields * 31 + replicas.hashCode()) * 31 + termsWithLeader.hashCode()) * 31
+        + ackedLog.hashCode();
   }
 
   @Override
   public String toString() {
-    return replicas + " acked=" + acked + (broken.isEmpty() ? "" : " BROKEN: " + broken);
+    return replicas
+        + " acked="
+        + ackedLog
+        + (violation.isEmpty() ? "" : " VIOLATION: " + violation);
   }
 }

@@ -11,372 +11,430 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * All steps that a group can take: Raft with the rebuild of lost replicas, as the product does it.
- * Immutable.
+ * A state-transition model of Raft, extended with Ottla's protocol for rebuilding replicas that
+ * have lost data. Each transition names the production code that it models. States are immutable.
  *
- * <p>Each step is forced before anybody sees it. If a process ends before that, the step was never
- * taken. A message that is late, lost or cut off makes a step come later or never.
+ * <p>Each step is atomic and is fsynced before its effects become visible, so a crash during a step
+ * is equivalent to not taking it. Delayed or lost messages and network partitions correspond to
+ * taking a step later or never.
  *
- * <p>Some things have no step of their own, since they only take abilities away. A process that
- * ends and starts again forgets that it led; any leader here may also act like a follower. A
- * replica that hears a newer term refuses older ones; any replica here may also ignore older ones.
+ * <p>Events that only disable transitions need no step of their own. A restarted process loses its
+ * leadership, but any leader in the model may also act as a follower. A replica that receives a
+ * higher term rejects lower ones, but any replica in the model may also ignore them.
  */
 final class RecoveryModel implements Explorer.Model<Group> {
-  private final Set<Condition> conditions;
+  private final Set<SafetyRule> rules;
   private final Bounds bounds;
-  private final Map<Replica, Replica> seenReplicas = new HashMap<>();
+  private final Map<Replica, Replica> internedReplicas = new HashMap<>();
 
   /**
-   * The bounds of what is explored.
+   * The bounds of the explored state space.
    *
-   * @param terms the newest term
-   * @param entries the longest journal
-   * @param lostDisks the number of disks that may be lost, one after the other
-   * @param loss the way in which they are lost
+   * @param maxTerm the highest term
+   * @param maxEntries the maximum number of entries in a journal
+   * @param maxLostDisks the maximum number of disks lost, one at a time
+   * @param loss the kind of data loss
    */
-  record Bounds(int terms, int entries, int lostDisks, Loss loss) {}
+  record Bounds(int maxTerm, int maxEntries, int maxLostDisks, Loss loss) {}
 
   enum Loss {
-    /** Everything is gone: {@code ClusterReconciler}, or {@code ReplicaValidator}. */
+    /** All files are lost. See {@code ClusterReconciler} and {@code ReplicaValidator}. */
     DISK,
-    /** Only {@code raft-meta} is left of the journal's directory. */
+    /** The journal is lost, but the term and vote in {@code raft-meta} survive. */
     JOURNAL,
-    /** The disk is whole, but an operator gives the node's place to a new one. */
+    /** The disk is intact, but an operator replaces the node with a new one. */
     REPLACED
   }
 
-  /** One step, with the processes that take it, from 1. */
-  record Step(String name, int by, int with, Group after) implements Explorer.Transition<Group> {
+  /**
+   * A transition and the processes involved, numbered from 1. {@code peer} is 0 for a local step.
+   */
+  record Step(String name, int actor, int peer, Group after) implements Explorer.Transition<Group> {
     @Override
     public String toString() {
-      return name + " " + by + (with == 0 ? "" : " " + with) + "\n      " + after;
+      return name + " " + actor + (peer == 0 ? "" : " " + peer) + "\n      " + after;
     }
   }
 
-  RecoveryModel(Set<Condition> conditions, Bounds bounds) {
-    this.conditions = Set.copyOf(conditions);
+  RecoveryModel(Set<SafetyRule> rules, Bounds bounds) {
+    this.rules = Set.copyOf(rules);
     this.bounds = bounds;
   }
 
-  private boolean holds(Condition condition) {
-    return conditions.contains(condition);
+  private boolean isEnforced(SafetyRule rule) {
+    return rules.contains(rule);
   }
 
   @Override
   public boolean isBroken(Group state) {
-    return !state.broken().isEmpty();
+    return !state.violation().isEmpty();
   }
 
   @Override
   public Group shared(Group state) {
-    return state.with(seenReplicas);
+    return state.intern(internedReplicas);
   }
 
   @Override
   public Group start() {
-    return Group.fresh(bounds.terms());
+    return Group.initial(bounds.maxTerm());
   }
 
   @Override
-  public List<Step> steps(Group now) {
+  public List<Step> steps(Group state) {
     List<Step> steps = new ArrayList<>();
-    for (int one = 0; one < now.replicas().size(); one++) {
-      stand(now, one, steps);
-      lead(now, one, steps);
-      write(now, one, steps);
-      commit(now, one, steps);
-      lose(now, one, steps);
-      host(now, one, steps);
-      for (int other = 0; other < now.replicas().size(); other++) {
-        if (now.speak(one, other)) {
-          vote(now, one, other, steps);
-          append(now, one, other, steps);
-          ask(now, one, other, steps);
-          prove(now, one, other, steps);
-          copy(now, one, other, steps);
-          copyLagging(now, one, other, steps);
+    for (int process = 0; process < state.replicas().size(); process++) {
+      startElection(state, process, steps);
+      becomeLeader(state, process, steps);
+      propose(state, process, steps);
+      commit(state, process, steps);
+      loseData(state, process, steps);
+      finishRebuild(state, process, steps);
+      for (int other = 0; other < state.replicas().size(); other++) {
+        if (state.canCommunicate(process, other)) {
+          grantVote(state, process, other, steps);
+          appendEntries(state, process, other, steps);
+          requestCopy(state, process, other, steps);
+          confirmLeadership(state, process, other, steps);
+          copyCheckpoint(state, process, other, steps);
+          rebuildLagging(state, process, other, steps);
         }
       }
-      learnOfHeir(now, one, steps);
+      fenceReplacedNode(state, process, steps);
     }
     return steps;
   }
 
-  private static void add(List<Step> steps, String name, int by, int with, Group after) {
-    steps.add(new Step(name, by + 1, with + 1, after));
+  private static void addStep(List<Step> steps, String name, int actor, int peer, Group after) {
+    steps.add(new Step(name, actor + 1, peer + 1, after));
   }
 
-  private static void add(List<Step> steps, String name, int by, Group after) {
-    add(steps, name, by, -1, after);
+  private static void addStep(List<Step> steps, String name, int actor, Group after) {
+    addStep(steps, name, actor, -1, after);
   }
 
-  /** A replica hears from no leader, and stands for election: Ratis. */
-  private void stand(Group now, int one, List<Step> steps) {
-    Replica replica = now.replica(one);
-    boolean isFirst = now.replicas().stream().allMatch(each -> each.term() == 0);
+  /** A replica's election timeout expires and it becomes a candidate. Implemented by Ratis. */
+  private void startElection(Group state, int process, List<Step> steps) {
+    Replica replica = state.replica(process);
+    boolean isFirstElection = state.replicas().stream().allMatch(member -> member.term() == 0);
     if (!replica.isLost()
-        && replica.term() < bounds.terms()
-        && (!isFirst || one == 0)) { // which one is the first makes no difference
-      add(steps, "stands", one, now.with(one, replica.stands(one)));
+        && replica.term() < bounds.maxTerm()
+        && (!isFirstElection || process == 0)) { // by symmetry, process 0 goes first
+      addStep(
+          steps, "stands", process, state.withReplica(process, replica.becomeCandidate(process)));
     }
   }
 
-  /** A replica forces its vote and grants it: {@code LinkRpc.vote}, {@code DurableVotes}. */
-  private void vote(Group now, int voterId, int candidateId, List<Step> steps) {
-    Replica voter = now.replica(voterId);
-    Replica candidate = now.replica(candidateId);
-    boolean isFree =
+  /** A replica fsyncs and grants its vote. See {@code LinkRpc.vote} and {@code DurableVotes}. */
+  private void grantVote(Group state, int voterId, int candidateId, List<Step> steps) {
+    Replica voter = state.replica(voterId);
+    Replica candidate = state.replica(candidateId);
+    boolean canVote =
         candidate.term() > voter.term()
             || (candidate.term() == voter.term() && voter.votedFor() == 0);
     if (candidate.role() == Role.CANDIDATE
         && !voter.isLost()
-        && isFree
-        && voter.isNoFurtherThan(candidate)) {
-      add(
+        && canVote
+        && voter.isNotAheadOf(candidate)) {
+      addStep(
           steps,
           "votes for",
           voterId,
           candidateId,
-          now.with(voterId, voter.votesFor(candidate, candidateId))
-              .with(candidateId, candidate.grantedBy(voterId)));
+          state
+              .withReplica(voterId, voter.voteFor(candidate, candidateId))
+              .withReplica(candidateId, candidate.withVoteFrom(voterId)));
     }
   }
 
-  /** A candidate gets the votes of a majority, and appends its first entry: Ratis. */
-  private void lead(Group now, int one, List<Step> steps) {
-    Replica replica = now.replica(one);
+  /** A candidate wins a majority and appends the first entry of its term. Implemented by Ratis. */
+  private void becomeLeader(Group state, int process, List<Step> steps) {
+    Replica replica = state.replica(process);
     if (replica.role() == Role.CANDIDATE
-        && Integer.bitCount(replica.votes()) * 2 > Group.PLACES
-        && replica.log().length() < bounds.entries()) {
-      add(steps, "leads", one, now.withLeader(one, replica.elected()));
+        && Integer.bitCount(replica.votes()) * 2 > Group.SLOTS
+        && replica.log().length() < bounds.maxEntries()) {
+      addStep(steps, "leads", process, state.withLeader(process, replica.becomeLeader()));
     }
   }
 
-  /** A leader appends a client's entry: {@code GroupReplica.submit}. */
-  private void write(Group now, int one, List<Step> steps) {
-    Replica replica = now.replica(one);
-    if (replica.leads() && replica.log().length() < bounds.entries()) {
-      add(steps, "writes", one, now.with(one, replica.with(replica.log() + replica.term())));
+  /** A leader appends a client's entry. See {@code GroupReplica.submit}. */
+  private void propose(Group state, int process, List<Step> steps) {
+    Replica replica = state.replica(process);
+    if (replica.isLeader() && replica.log().length() < bounds.maxEntries()) {
+      addStep(
+          steps,
+          "writes",
+          process,
+          state.withReplica(process, replica.withLog(replica.log() + replica.term())));
     }
   }
 
   /**
-   * A follower forces the leader's entries and acks them: {@code StopAndWaitAppender}, {@code
+   * A follower fsyncs and acks the leader's entries. See {@code StopAndWaitAppender} and {@code
    * AppendGate}.
    */
-  private void append(Group now, int followerId, int leaderId, List<Step> steps) {
-    Replica follower = now.replica(followerId);
-    Replica leader = now.replica(leaderId);
-    if (!leader.leads() || follower.isLost() || follower.term() > leader.term()) {
+  private void appendEntries(Group state, int followerId, int leaderId, List<Step> steps) {
+    Replica follower = state.replica(followerId);
+    Replica leader = state.replica(leaderId);
+    if (!leader.isLeader() || follower.isLost() || follower.term() > leader.term()) {
       return;
     }
     for (int end = 1; end <= leader.log().length(); end++) {
-      String sent = leader.log().substring(0, end);
-      Replica next = follower.follows(leader.term());
-      if (!next.log().startsWith(sent)) {
-        next = next.with(sent);
+      String sentEntries = leader.log().substring(0, end);
+      Replica next = follower.becomeFollower(leader.term());
+      if (!next.log().startsWith(sentEntries)) {
+        next = next.withLog(sentEntries);
       }
-      int place = now.place(followerId);
-      int counts = end > leader.committed() ? Math.max(end, leader.ack(place)) : leader.ack(place);
-      add(
+      int slot = state.slotOf(followerId);
+      int matchedEntries =
+          end > leader.committed()
+              ? Math.max(end, leader.ackedEntries(slot))
+              : leader.ackedEntries(slot);
+      addStep(
           steps,
           "appends from",
           followerId,
           leaderId,
-          now.with(followerId, next).with(leaderId, leader.withAck(place, counts)));
+          state
+              .withReplica(followerId, next)
+              .withReplica(leaderId, leader.withAck(slot, matchedEntries)));
     }
   }
 
-  /** A leader counts acks, commits, and answers the client: Ratis, {@code GroupReplica}. */
-  private void commit(Group now, int one, List<Step> steps) {
-    Replica replica = now.replica(one);
-    if (!replica.leads()) {
+  /**
+   * A leader commits entries acked by a majority and responds to the client. Implemented by Ratis
+   * and {@code GroupReplica}.
+   */
+  private void commit(Group state, int process, List<Step> steps) {
+    Replica replica = state.replica(process);
+    if (!replica.isLeader()) {
       return;
     }
     for (int end = replica.committed() + 1; end <= replica.log().length(); end++) {
-      int count = 1;
-      for (int place = 0; place < Group.PLACES; place++) {
-        count += place != now.place(one) && replica.ack(place) >= end ? 1 : 0;
+      int ackCount = 1;
+      for (int slot = 0; slot < Group.SLOTS; slot++) {
+        ackCount += slot != state.slotOf(process) && replica.ackedEntries(slot) >= end ? 1 : 0;
       }
-      if (replica.log().charAt(end - 1) - '0' == replica.term() && count * 2 > Group.PLACES) {
-        add(steps, "commits", one, now.withCommit(one, replica.commits(end)));
+      if (replica.log().charAt(end - 1) - '0' == replica.term() && ackCount * 2 > Group.SLOTS) {
+        addStep(steps, "commits", process, state.withCommit(process, replica.commit(end)));
       }
     }
   }
 
-  /** A node loses files, or its place. No more than one of three lacks its data at a time. */
-  private void lose(Group now, int one, List<Step> steps) {
-    Replica replica = now.replica(one);
-    if (one == Group.PLACES
-        || now.lostDisks() == bounds.lostDisks()
+  /**
+   * A node loses files or is replaced. At most one of the three replicas lacks its data at a time.
+   */
+  private void loseData(Group state, int process, List<Step> steps) {
+    Replica replica = state.replica(process);
+    if (process == Group.SLOTS
+        || state.lostDisks() == bounds.maxLostDisks()
         || replica.term() == 0
-        || now.replicas().stream().anyMatch(Replica::isLost)) {
+        || state.replicas().stream().anyMatch(Replica::isLost)) {
       return;
     }
     switch (bounds.loss()) {
-      case DISK -> add(steps, "loses its disk", one, now.withLost(one, emptied(replica, 0, 0)));
+      case DISK ->
+          addStep(
+              steps,
+              "loses its disk",
+              process,
+              state.withDataLoss(process, withoutJournal(replica, 0, 0)));
       case JOURNAL -> {
-        Replica rest = emptied(replica, replica.term(), replica.votedFor());
-        add(steps, "loses its journal", one, now.withLost(one, rest));
+        Replica remainingState = withoutJournal(replica, replica.term(), replica.votedFor());
+        addStep(steps, "loses its journal", process, state.withDataLoss(process, remainingState));
       }
       case REPLACED -> {
-        if (now.replaced() < 0) {
-          add(steps, "is replaced", one, now.withReplaced(one, emptied(replica, 0, 0)));
+        if (state.replacedSlot() < 0) {
+          addStep(
+              steps,
+              "is replaced",
+              process,
+              state.withReplacement(process, withoutJournal(replica, 0, 0)));
         }
       }
     }
   }
 
-  private Replica emptied(Replica replica, int term, int votedFor) {
-    Role role = holds(Condition.LOST_DOES_NOT_VOTE) ? Role.LOST : Role.FOLLOWER;
-    return replica.as(role, term, votedFor, "");
+  private Replica withoutJournal(Replica replica, int term, int votedFor) {
+    Role role = isEnforced(SafetyRule.LOST_REPLICA_DOES_NOT_VOTE) ? Role.LOST : Role.FOLLOWER;
+    return replica.reset(role, term, votedFor, "");
   }
 
   /**
    * A node learns who has the place of the replaced one, forces that, and closes its links to the
    * former: {@code Membership.renewMembers}, {@code NodeLinks}.
    */
-  private void learnOfHeir(Group now, int one, List<Step> steps) {
-    Replica replica = now.replica(one);
-    if (now.replaced() >= 0 && now.place(one) != now.replaced() && !replica.knowsHeir()) {
-      Replica next = replica.withAck(now.replaced(), 0).knowingHeir();
-      add(steps, "learns of the heir", one, now.with(one, next));
+  private void fenceReplacedNode(Group state, int process, List<Step> steps) {
+    Replica replica = state.replica(process);
+    if (state.replacedSlot() >= 0
+        && state.slotOf(process) != state.replacedSlot()
+        && !replica.acceptsReplacement()) {
+      Replica next = replica.withAck(state.replacedSlot(), 0).acceptReplacement();
+      addStep(steps, "fences the replaced node", process, state.withReplica(process, next));
     }
-  }
-
-  /** Returns whether a lost replica may look for a source: {@code DeploymentBootstrap}. */
-  private boolean mayRecover(Group now, int one) {
-    boolean isHeir = one == now.replaced();
-    boolean isKnown = true;
-    for (int other = 0; other < Group.PLACES; other++) {
-      isKnown &= other == one || now.replica(other).knowsHeir();
-    }
-    return now.replica(one).isLost() && (!isHeir || isKnown || !holds(Condition.FORMER_IS_REFUSED));
   }
 
   /**
-   * A lost replica asks a leader for a copy. The leader closes its links to it, and notes the end
-   * of its journal: {@code ReplicaRebuilds.findSource}, {@code RaftInbox.endAfterLateReplies}.
+   * Returns whether the replica is lost and may look for a rebuild source. See {@code
+   * DeploymentBootstrap}.
    */
-  private void ask(Group now, int lostId, int sourceId, List<Step> steps) {
-    Replica source = now.replica(sourceId);
-    if (!mayRecover(now, lostId) || source.isLost()) {
+  private boolean mayRecover(Group state, int process) {
+    boolean isReplacement = process == state.replacedSlot();
+    boolean isOldNodeFenced = true;
+    for (int other = 0; other < Group.SLOTS; other++) {
+      isOldNodeFenced &= other == process || state.replica(other).acceptsReplacement();
+    }
+    return state.replica(process).isLost()
+        && (!isReplacement || isOldNodeFenced || !isEnforced(SafetyRule.REPLACED_NODE_IS_FENCED));
+  }
+
+  /**
+   * A lost replica requests a copy from a leader. The leader closes its connections to the replica
+   * and records the end of its own journal. See {@code ReplicaRebuilds.findSource} and {@code
+   * RaftInbox.fenceLateAcks}.
+   */
+  private void requestCopy(Group state, int lostId, int sourceId, List<Step> steps) {
+    Replica source = state.replica(sourceId);
+    if (!mayRecover(state, lostId) || source.isLost()) {
       return;
     }
-    if (source.leads() || !holds(Condition.SOURCE_LEADS)) {
-      int end = holds(Condition.COPY_HAS_THE_JOURNAL) ? source.log().length() : 0;
-      boolean isProven = !holds(Condition.LEAD_IS_PROVEN) || !holds(Condition.SOURCE_LEADS);
-      Copy copy = new Copy(sourceId, source.term(), end, isProven, "");
-      Group asked = now.with(lostId, now.replica(lostId).with(copy));
-      add(steps, "asks", lostId, sourceId, asked);
-      if (holds(Condition.LINKS_ARE_CLOSED)) {
-        Replica closed = source.withAck(now.place(lostId), 0);
-        add(steps, "asks, before its acks came,", lostId, sourceId, asked.with(sourceId, closed));
+    if (source.isLeader() || !isEnforced(SafetyRule.SOURCE_IS_LEADER)) {
+      int end = isEnforced(SafetyRule.COPY_COVERS_SOURCE_JOURNAL) ? source.log().length() : 0;
+      boolean isConfirmed =
+          !isEnforced(SafetyRule.LEADERSHIP_IS_CONFIRMED)
+              || !isEnforced(SafetyRule.SOURCE_IS_LEADER);
+      Copy copy = new Copy(sourceId, source.term(), end, isConfirmed, "");
+      Group afterRequest = state.withReplica(lostId, state.replica(lostId).withCopy(copy));
+      addStep(steps, "asks", lostId, sourceId, afterRequest);
+      if (isEnforced(SafetyRule.LINKS_ARE_CLOSED)) {
+        Replica disconnectedSource = source.withAck(state.slotOf(lostId), 0);
+        addStep(
+            steps,
+            "requests a copy, dropping in-flight acks,",
+            lostId,
+            sourceId,
+            afterRequest.withReplica(sourceId, disconnectedSource));
       }
     }
   }
 
-  private static Optional<Copy> copyFrom(Group now, int lostId, int sourceId) {
-    Replica source = now.replica(sourceId);
-    return now.replica(lostId)
+  private static Optional<Copy> pendingCopy(Group state, int lostId, int sourceId) {
+    Replica source = state.replica(sourceId);
+    return state
+        .replica(lostId)
         .copy()
         .filter(copy -> copy.source() == sourceId && copy.log().isEmpty())
         .filter(copy -> source.term() == copy.term());
   }
 
-  /** Another member accepts the source as its leader: {@code LeadershipConfirmation}. */
-  private void prove(Group now, int witnessId, int sourceId, List<Step> steps) {
-    Replica witness = now.replica(witnessId);
-    Replica source = now.replica(sourceId);
-    if (!source.leads() || witness.isLost() || witness.term() > source.term()) {
+  /** Another member confirms the source's leadership. See {@code LeadershipConfirmation}. */
+  private void confirmLeadership(Group state, int followerId, int sourceId, List<Step> steps) {
+    Replica follower = state.replica(followerId);
+    Replica source = state.replica(sourceId);
+    if (!source.isLeader() || follower.isLost() || follower.term() > source.term()) {
       return;
     }
-    for (int lostId = 0; lostId < Group.PLACES; lostId++) {
-      Replica lost = now.replica(lostId);
-      Optional<Copy> copy = copyFrom(now, lostId, sourceId).filter(each -> !each.isProven());
+    for (int lostId = 0; lostId < Group.SLOTS; lostId++) {
+      Replica lostReplica = state.replica(lostId);
+      Optional<Copy> copy =
+          pendingCopy(state, lostId, sourceId).filter(pending -> !pending.isConfirmed());
       if (copy.isPresent()) {
-        Copy proven =
+        Copy confirmedCopy =
             new Copy(sourceId, copy.get().term(), copy.get().end(), true, copy.get().log());
-        add(
+        addStep(
             steps,
             "accepts",
-            witnessId,
+            followerId,
             sourceId,
-            now.with(witnessId, witness.follows(source.term())).with(lostId, lost.with(proven)));
+            state
+                .withReplica(followerId, follower.becomeFollower(source.term()))
+                .withReplica(lostId, lostReplica.withCopy(confirmedCopy)));
       }
     }
   }
 
-  /** The source takes a checkpoint, which is copied: {@code LocalLink.source}. */
-  private void copy(Group now, int lostId, int sourceId, List<Step> steps) {
-    Replica source = now.replica(sourceId);
-    Optional<Copy> copy = copyFrom(now, lostId, sourceId).filter(Copy::isProven);
-    if (copy.isEmpty() || (!source.leads() && holds(Condition.SOURCE_LEADS))) {
+  /**
+   * The source takes a checkpoint, and the lost replica copies it. See {@code
+   * LocalLink.openSource}.
+   */
+  private void copyCheckpoint(Group state, int lostId, int sourceId, List<Step> steps) {
+    Replica source = state.replica(sourceId);
+    Optional<Copy> copy = pendingCopy(state, lostId, sourceId).filter(Copy::isConfirmed);
+    if (copy.isEmpty() || (!source.isLeader() && isEnforced(SafetyRule.SOURCE_IS_LEADER))) {
       return;
     }
     String applied =
-        source.leads() ? source.log().substring(0, source.committed()) : committedOf(now, source);
+        source.isLeader()
+            ? source.log().substring(0, source.committed())
+            : committedPrefix(state, source);
     if (!applied.isEmpty() && applied.length() >= copy.get().end()) {
-      Copy done = new Copy(sourceId, copy.get().term(), copy.get().end(), true, applied);
-      add(steps, "copies", lostId, sourceId, now.with(lostId, now.replica(lostId).with(done)));
+      Copy completedCopy = new Copy(sourceId, copy.get().term(), copy.get().end(), true, applied);
+      addStep(
+          steps,
+          "copies",
+          lostId,
+          sourceId,
+          state.withReplica(lostId, state.replica(lostId).withCopy(completedCopy)));
     }
   }
 
-  private static String committedOf(Group now, Replica replica) {
-    int end = Math.min(replica.log().length(), now.acked().length());
-    while (!replica.log().startsWith(now.acked().substring(0, end))) {
+  private static String committedPrefix(Group state, Replica replica) {
+    int end = Math.min(replica.log().length(), state.ackedLog().length());
+    while (!replica.log().startsWith(state.ackedLog().substring(0, end))) {
       end--;
     }
-    return now.acked().substring(0, end);
+    return state.ackedLog().substring(0, end);
   }
 
   /**
-   * The copy takes its place, and the replica takes part again. If its vote is lost, it votes for
-   * itself in the newest term that the others know: {@code ReplicaRebuilds.RunningRebuild.tryWith}.
+   * The replica installs the copy and rejoins the group. If its persisted vote was lost, it votes
+   * for itself in the highest term of the other members. See {@code
+   * ReplicaRebuilds.RebuildTask.tryRebuildFrom}.
    */
-  private void host(Group now, int one, List<Step> steps) {
-    Replica replica = now.replica(one);
-    Optional<Copy> copy = replica.copy().filter(each -> !each.log().isEmpty());
+  private void finishRebuild(Group state, int process, List<Step> steps) {
+    Replica replica = state.replica(process);
+    Optional<Copy> copy = replica.copy().filter(pending -> !pending.log().isEmpty());
     if (copy.isEmpty()) {
       return;
     }
     int term = replica.term();
     int vote = replica.votedFor();
     if (term == 0) {
-      for (int other = 0; other < Group.PLACES; other++) {
-        boolean isAsked = holds(Condition.ALL_TELL_THEIR_TERM) || other == copy.get().source();
-        if (other != one && isAsked) {
-          term = Math.max(term, now.replica(other).term());
+      for (int other = 0; other < Group.SLOTS; other++) {
+        boolean isQueried =
+            isEnforced(SafetyRule.ALL_PEERS_REPORT_TERM) || other == copy.get().source();
+        if (other != process && isQueried) {
+          term = Math.max(term, state.replica(other).term());
         }
       }
-      vote = holds(Condition.VOTES_FOR_ITSELF) ? one + 1 : 0;
+      vote = isEnforced(SafetyRule.VOTES_FOR_ITSELF) ? process + 1 : 0;
     }
-    Replica whole = replica.as(Role.FOLLOWER, term, vote, copy.get().log());
-    add(steps, "takes part again", one, now.with(one, whole));
+    Replica rebuilt = replica.reset(Role.FOLLOWER, term, vote, copy.get().log());
+    addStep(steps, "rejoins", process, state.withReplica(process, rebuilt));
   }
 
   /**
-   * A replica that only lags takes the checkpoint of any member: {@code
-   * ReplicaRebuilds.startLagging}, {@code ReplicaSource.Needed}.
+   * An intact but lagging replica installs a checkpoint from any member. See {@code
+   * ReplicaRebuilds.startForLag} and {@code ReplicaSource.Requirement}.
    */
-  private void copyLagging(Group now, int one, int sourceId, List<Step> steps) {
-    Replica replica = now.replica(one);
-    Replica source = now.replica(sourceId);
+  private void rebuildLagging(Group state, int process, int sourceId, List<Step> steps) {
+    Replica replica = state.replica(process);
+    Replica source = state.replica(sourceId);
     if (replica.isLost() || source.isLost()) {
       return;
     }
-    String committed = committedOf(now, source);
+    String committed = committedPrefix(state, source);
     for (int end = 1; end <= committed.length(); end++) {
       String checkpoint = committed.substring(0, end);
-      boolean isMet =
+      boolean coversJournal =
           end >= replica.log().length() || checkpoint.charAt(end - 1) - '0' > replica.lastTerm();
-      if (isMet || !holds(Condition.COPY_IS_JUDGED)) {
-        add(
+      if (coversJournal || !isEnforced(SafetyRule.COPY_COVERS_LOCAL_JOURNAL)) {
+        addStep(
             steps,
             "is rebuilt from",
-            one,
+            process,
             sourceId,
-            now.with(one, replica.follows(replica.term()).with(checkpoint)));
+            state.withReplica(process, replica.becomeFollower(replica.term()).withLog(checkpoint)));
       }
     }
   }

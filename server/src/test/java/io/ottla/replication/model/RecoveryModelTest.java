@@ -14,88 +14,100 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /**
- * No acked entry is lost while at most one of three replicas lacks its data, whatever the order of
- * steps. {@code -Dottla.model.terms=3 -Dottla.model.entries=3 -Dottla.model.lost=2} sets other
- * bounds for all ways of losing data. That takes minutes, and some GB of heap.
+ * Model-checks that no interleaving loses an acked entry while at most one of three replicas lacks
+ * its data.
+ *
+ * <p>To override the bounds of all tests, pass for example {@code -Dottla.model.terms=3
+ * -Dottla.model.entries=3 -Dottla.model.lost=2}. Such a run takes minutes and several GB of heap.
  */
-@Execution(ExecutionMode.SAME_THREAD) // one after the other, since each needs 100 MB
+@Execution(ExecutionMode.SAME_THREAD) // each test needs 100 MB of heap
 @Tag("slow")
 class RecoveryModelTest {
-  /** The conditions that the model does not need beside the others. */
-  private static final Set<Condition> SPARE =
+  /**
+   * Rules that are not required for safety in the model as long as all other rules are enforced.
+   */
+  private static final Set<SafetyRule> REDUNDANT_RULES =
       EnumSet.of(
-          Condition.LINKS_ARE_CLOSED, Condition.ALL_TELL_THEIR_TERM, Condition.VOTES_FOR_ITSELF);
+          SafetyRule.LINKS_ARE_CLOSED,
+          SafetyRule.ALL_PEERS_REPORT_TERM,
+          SafetyRule.VOTES_FOR_ITSELF);
 
-  private static Found explore(Set<Condition> without, int terms, int entries, Loss loss) {
+  private static Found explore(
+      Set<SafetyRule> disabledRules, int maxTerm, int maxEntries, Loss loss) {
     Bounds bounds =
         new Bounds(
-            Integer.getInteger("ottla.model.terms", terms),
-            Integer.getInteger("ottla.model.entries", entries),
+            Integer.getInteger("ottla.model.terms", maxTerm),
+            Integer.getInteger("ottla.model.entries", maxEntries),
             Integer.getInteger("ottla.model.lost", 1),
             loss);
-    Found found =
-        Explorer.explore(new RecoveryModel(EnumSet.complementOf(EnumSet.copyOf(without)), bounds));
-    System.out.printf("%s without %s: %,d states%n", bounds, without, found.states());
-    return found;
+    Found result =
+        Explorer.explore(
+            new RecoveryModel(EnumSet.complementOf(EnumSet.copyOf(disabledRules)), bounds));
+    System.out.printf("%s without %s: %,d states%n", bounds, disabledRules, result.states());
+    return result;
   }
 
-  private static void assertHolds(int terms, int entries, Loss loss) {
-    assertThat(explore(EnumSet.noneOf(Condition.class), terms, entries, loss).counterexample())
+  private static void assertSafe(int maxTerm, int maxEntries, Loss loss) {
+    assertThat(
+            explore(EnumSet.noneOf(SafetyRule.class), maxTerm, maxEntries, loss).counterexample())
         .isEmpty();
   }
 
-  private static void assertNeeded(Condition condition, int terms, int entries, Loss loss) {
-    assertThat(explore(EnumSet.of(condition), terms, entries, loss).counterexample()).isNotEmpty();
+  private static void assertUnsafeWithout(SafetyRule rule, int maxTerm, int maxEntries, Loss loss) {
+    assertThat(explore(EnumSet.of(rule), maxTerm, maxEntries, loss).counterexample()).isNotEmpty();
   }
 
   @Test
-  void nothingIsLostWithADisk() {
-    assertHolds(3, 2, Loss.DISK);
+  void ackedEntriesSurviveDiskLoss() {
+    assertSafe(3, 2, Loss.DISK);
   }
 
   @Test
-  void nothingIsLostWithAJournal() {
-    assertHolds(2, 2, Loss.JOURNAL);
+  void ackedEntriesSurviveJournalLoss() {
+    assertSafe(2, 2, Loss.JOURNAL);
   }
 
   @Test
-  void nothingIsLostWhenANodeIsReplacedThatStillRuns() {
-    assertHolds(2, 2, Loss.REPLACED);
+  void ackedEntriesSurviveReplacementOfRunningNode() {
+    assertSafe(2, 2, Loss.REPLACED);
   }
 
   @Test
-  void aReplicaThatLostItsDataMustNotVote() {
-    assertNeeded(Condition.LOST_DOES_NOT_VOTE, 2, 2, Loss.DISK);
+  void replicaThatLostDataMustNotVote() {
+    assertUnsafeWithout(SafetyRule.LOST_REPLICA_DOES_NOT_VOTE, 2, 2, Loss.DISK);
   }
 
   @Test
-  void aFollowerIsNoSourceForALostReplica() {
-    assertNeeded(Condition.SOURCE_LEADS, 2, 3, Loss.DISK);
+  void lostReplicaMustNotBeRebuiltFromFollower() {
+    assertUnsafeWithout(SafetyRule.SOURCE_IS_LEADER, 2, 3, Loss.DISK);
   }
 
   @Test
-  void aLeaderThatWasDeposedIsNoSource() {
-    assertNeeded(Condition.LEAD_IS_PROVEN, 3, 2, Loss.DISK);
+  void lostReplicaMustNotBeRebuiltFromDeposedLeader() {
+    assertUnsafeWithout(SafetyRule.LEADERSHIP_IS_CONFIRMED, 3, 2, Loss.DISK);
   }
 
   @Test
-  void aCopyMustHaveWhatTheLeaderCanStillCommit() {
-    assertNeeded(Condition.COPY_HAS_THE_JOURNAL, 2, 3, Loss.DISK);
+  void copyMustCoverEntriesThatLeaderCanStillCommit() {
+    assertUnsafeWithout(SafetyRule.COPY_COVERS_SOURCE_JOURNAL, 2, 3, Loss.DISK);
   }
 
   @Test
-  void theOthersMustRefuseAReplacedNodeFirst() {
-    assertNeeded(Condition.FORMER_IS_REFUSED, 2, 2, Loss.REPLACED);
+  void replacedNodeMustBeFencedBeforeReplacementJoins() {
+    assertUnsafeWithout(SafetyRule.REPLACED_NODE_IS_FENCED, 2, 2, Loss.REPLACED);
   }
 
   @Test
-  void aCheckpointMustNotReplaceAJournalThatHasMore() {
-    assertNeeded(Condition.COPY_IS_JUDGED, 2, 2, Loss.DISK);
+  void checkpointMustNotReplaceMoreUpToDateJournal() {
+    assertUnsafeWithout(SafetyRule.COPY_COVERS_LOCAL_JOURNAL, 2, 2, Loss.DISK);
   }
 
-  /** They stay in the product, as they cost nothing. If this fails, one of them is needed now. */
+  /**
+   * The server still enforces these rules because they cost nothing. A failure means that one of
+   * them has become necessary.
+   */
   @Test
-  void threeConditionsAreSpare() {
-    assertThat(explore(SPARE, 3, 2, Loss.DISK).counterexample()).isEmpty();
+  void modelIsSafeWithoutRedundantRules() {
+    assertThat(explore(REDUNDANT_RULES, 3, 2, Loss.DISK).counterexample()).isEmpty();
   }
 }

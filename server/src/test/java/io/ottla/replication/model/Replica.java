@@ -3,17 +3,19 @@ package io.ottla.replication.model;
 import java.util.Optional;
 
 /**
- * One replica with its disk and its memory. Immutable.
+ * The persistent and volatile state of one replica in the model. Immutable.
  *
- * @param term the newest term that the replica knows; forced in {@code raft-meta}
- * @param votedFor the process that got its vote in that term, from 1; 0 for none; forced with it
- * @param log the journal with the checkpoint below it, as one digit per entry: the entry's term
- * @param votes the processes that have granted their vote to this candidate, as a set of bits
- * @param committed the number of entries that this leader knows to be committed
- * @param acks the number of entries that each place has acked to this leader, as one digit per
- *     place; an ack counts whenever the leader commits, so it may be late or lost
- * @param knowsHeir whether the replica speaks with the node that takes a replaced one's place
- * @param copy the copy that a lost replica makes
+ * @param term the current term, persisted in {@code raft-meta}
+ * @param votedFor the process voted for in that term, numbered from 1, or 0 for none; persisted
+ *     with the term
+ * @param log the entries of the checkpoint and the journal, each encoded as one digit, its term
+ * @param votes for a candidate, a bit set of the processes that have voted for it
+ * @param committed for a leader, the number of committed entries
+ * @param acks for a leader, the number of entries acked by each member slot, one digit per slot.
+ *     Acks take effect only in a separate commit step, which models their delay or loss
+ * @param acceptsReplacement whether the replica communicates with the replacement instead of the
+ *     replaced node
+ * @param copy for a lost replica, the rebuild in progress
  */
 record Replica(
     Role role,
@@ -23,7 +25,7 @@ record Replica(
     int votes,
     int committed,
     String acks,
-    boolean knowsHeir,
+    boolean acceptsReplacement,
     Optional<Copy> copy) {
   static final String NO_ACKS = "000";
 
@@ -31,103 +33,132 @@ record Replica(
     FOLLOWER,
     CANDIDATE,
     LEADER,
-    /** Has lost its journal, and knows it. */
+    /** The replica has detected the loss of its journal. */
     LOST
   }
 
   /**
-   * The rebuild of a lost replica.
+   * The progress of a lost replica's rebuild.
    *
-   * @param source the process that is asked, from 0
-   * @param term the term in which the source led when it was asked
-   * @param end the number of entries in the source's journal when it was asked
-   * @param isProven whether another member has accepted the source as its leader since
-   * @param log the checkpoint; empty before it is copied
+   * @param source the process to copy from, numbered from 0
+   * @param term the source's term at the time of the request
+   * @param end the number of entries in the source's journal at the time of the request
+   * @param isConfirmed whether another member has confirmed the source's leadership since the
+   *     request
+   * @param log the copied checkpoint, or an empty string until it has been copied
    */
-  record Copy(int source, int term, int end, boolean isProven, String log) {}
+  record Copy(int source, int term, int end, boolean isConfirmed, String log) {}
 
-  static final Replica NEW =
+  static final Replica INITIAL =
       new Replica(Role.FOLLOWER, 0, 0, "", 0, 0, NO_ACKS, false, Optional.empty());
 
   boolean isLost() {
     return role == Role.LOST;
   }
 
-  boolean leads() {
+  boolean isLeader() {
     return role == Role.LEADER;
   }
 
-  /** Returns the replica with other files, and without anything in its memory. */
-  Replica as(Role newRole, int newTerm, int newVote, String newLog) {
+  /**
+   * Returns this replica with the given role and persistent state, and with its volatile state
+   * cleared.
+   */
+  Replica reset(Role newRole, int newTerm, int newVote, String newLog) {
     return new Replica(
-        newRole, newTerm, newVote, newLog, 0, 0, NO_ACKS, knowsHeir, Optional.empty());
+        newRole, newTerm, newVote, newLog, 0, 0, NO_ACKS, acceptsReplacement, Optional.empty());
   }
 
-  /** Returns the replica as a follower in a term that it may not have known. */
-  Replica follows(int newTerm) {
-    return as(Role.FOLLOWER, newTerm, newTerm == term ? votedFor : 0, log);
+  /** Returns this replica as a follower in the given term. Clears the vote if the term changes. */
+  Replica becomeFollower(int newTerm) {
+    return reset(Role.FOLLOWER, newTerm, newTerm == term ? votedFor : 0, log);
   }
 
-  /** Returns the candidate with only its own vote. */
-  Replica stands(int own) {
-    return as(Role.CANDIDATE, term + 1, own + 1, log).grantedBy(own);
+  /** Returns this replica as a candidate in the next term, with only its own vote. */
+  Replica becomeCandidate(int process) {
+    return reset(Role.CANDIDATE, term + 1, process + 1, log).withVoteFrom(process);
   }
 
-  Replica votesFor(Replica candidate, int process) {
-    return as(Role.FOLLOWER, candidate.term, process + 1, log);
+  Replica voteFor(Replica candidate, int process) {
+    return reset(Role.FOLLOWER, candidate.term, process + 1, log);
   }
 
-  Replica grantedBy(int voter) {
+  Replica withVoteFrom(int voter) {
     return new Replica(
-        role, term, votedFor, log, votes | 1 << voter, committed, acks, knowsHeir, copy);
+        role, term, votedFor, log, votes | 1 << voter, committed, acks, acceptsReplacement, copy);
   }
 
-  Replica elected() {
-    return as(Role.LEADER, term, votedFor, log + term);
+  Replica becomeLeader() {
+    return reset(Role.LEADER, term, votedFor, log + term);
   }
 
-  Replica with(String newLog) {
-    return new Replica(role, term, votedFor, newLog, votes, committed, acks, knowsHeir, copy);
+  Replica withLog(String newLog) {
+    return new Replica(
+        role, term, votedFor, newLog, votes, committed, acks, acceptsReplacement, copy);
   }
 
-  Replica withAck(int place, int entries) {
-    String changed = acks.substring(0, place) + entries + acks.substring(place + 1);
-    return new Replica(role, term, votedFor, log, votes, committed, changed, knowsHeir, copy);
+  Replica withAck(int slot, int entryCount) {
+    String newAcks = acks.substring(0, slot) + entryCount + acks.substring(slot + 1);
+    return new Replica(
+        role, term, votedFor, log, votes, committed, newAcks, acceptsReplacement, copy);
   }
 
-  /** Returns the leader after a commit. Acks of what is committed make no difference any more. */
-  Replica commits(int entries) {
-    StringBuilder left = new StringBuilder();
-    for (int place = 0; place < acks.length(); place++) {
-      left.append(ack(place) > entries ? acks.charAt(place) : '0');
+  /**
+   * Returns this leader after a commit. Clears the acks of committed entries, which no longer
+   * matter.
+   */
+  Replica commit(int entryCount) {
+    StringBuilder remainingAcks = new StringBuilder();
+    for (int slot = 0; slot < acks.length(); slot++) {
+      remainingAcks.append(ackedEntries(slot) > entryCount ? acks.charAt(slot) : '0');
     }
-    return new Replica(role, term, votedFor, log, votes, entries, left.toString(), knowsHeir, copy);
-  }
-
-  Replica with(Copy newCopy) {
     return new Replica(
-        role, term, votedFor, log, votes, committed, acks, knowsHeir, Optional.of(newCopy));
+        role,
+        term,
+        votedFor,
+        log,
+        votes,
+        entryCount,
+        remainingAcks.toString(),
+        acceptsReplacement,
+        copy);
   }
 
-  Replica knowingHeir() {
+  Replica withCopy(Copy newCopy) {
+    return new Replica(
+        role,
+        term,
+        votedFor,
+        log,
+        votes,
+        committed,
+        acks,
+        acceptsReplacement,
+        Optional.of(newCopy));
+  }
+
+  Replica acceptReplacement() {
     return new Replica(role, term, votedFor, log, votes, committed, acks, true, copy);
   }
 
-  int ack(int place) {
-    return acks.charAt(place) - '0';
+  int ackedEntries(int slot) {
+    return acks.charAt(slot) - '0';
   }
 
   int lastTerm() {
     return log.isEmpty() ? 0 : log.charAt(log.length() - 1) - '0';
   }
 
-  /** Returns whether a candidate has no less than this replica, as Raft compares them. */
-  boolean isNoFurtherThan(Replica candidate) {
+  /**
+   * Returns whether the candidate's log is at least as up to date as this one (Raft paper, section
+   * 5.4.1).
+   */
+  boolean isNotAheadOf(Replica candidate) {
     return candidate.lastTerm() > lastTerm()
         || (candidate.lastTerm() == lastTerm() && candidate.log.length() >= log.length());
   }
 
-  /** Does the same as the generated method, which is slow before Java has compiled it well. */
+  /** Equivalent to the generated method, which is slow until the JIT compiler has optimized it. */
   @Override
   public boolean equals(Object other) {
     return this == other
@@ -137,7 +168,7 @@ record Replica(
             && votedFor == that.votedFor
             && votes == that.votes
             && committed == that.committed
-            && knowsHeir == that.knowsHeir
+            && acceptsReplacement == that.acceptsReplacement
             && log.equals(that.log)
             && acks.equals(that.acks)
             && copy.equals(that.copy));
@@ -145,9 +176,9 @@ record Replica(
 
   @Override
   public int hashCode() {
-    int numbers = ((term * 8 + votedFor) * 16 + votes) * 8 + committed;
-    int state = (numbers * 2 + (knowsHeir ? 1 : 0)) * 31 + role.name().hashCode();
-    int rest = state * 31 + log.hashCode();
-    return (rest * 31 + acks.hashCode()) * 31 + (copy.isEmpty() ? 0 : copy.get().hashCode());
+    int packedFields = ((term * 8 + votedFor) * 16 + votes) * 8 + committed;
+    int roleHash = (packedFields * 2 + (acceptsReplacement ? 1 : 0)) * 31 + role.name().hashCode();
+    int logHash = roleHash * 31 + log.hashCode();
+    return (logHash * 31 + acks.hashCode()) * 31 + (copy.isEmpty() ? 0 : copy.get().hashCode());
   }
 }

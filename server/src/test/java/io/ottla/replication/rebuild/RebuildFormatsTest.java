@@ -10,21 +10,25 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** The bytes that say that a copy is complete. The next start may find them. */
+/**
+ * Golden-file test of the files that mark a rebuild copy as complete. They may be read after a
+ * restart.
+ */
 class RebuildFormatsTest {
   @Test
-  void theFilesOfACompleteCopyKeepTheirBytes() throws IOException {
+  void completionMarkerFormatIsStable() throws IOException {
     SimulatedDisk disk = new SimulatedDisk();
-    Path broker = Path.of("/broker");
-    ReplicaFiles files = new ReplicaFiles(broker, new GroupSpec(1, new UUID(1, 2), List.of(1), 1));
+    Path brokerDirectory = Path.of("/broker");
+    ReplicaFiles files =
+        new ReplicaFiles(brokerDirectory, new GroupSpec(1, new UUID(1, 2), List.of(1), 1));
     disk.createDirectories(files.rebuild());
 
     new ReplicaRebuild(disk, files, _ -> {})
-        .complete(List.of(Path.of("topics/liked-0"), Path.of("topics/liked-3")), 7, "self");
+        .commit(List.of(Path.of("topics/liked-0"), Path.of("topics/liked-3")), 7, "self");
 
     Golden golden = Golden.named("rebuild");
     for (Path file : disk.list(files.rebuild())) {
-      golden.add(broker.relativize(file).toString(), disk.readAll(file));
+      golden.add(brokerDirectory.relativize(file).toString(), disk.readAll(file));
     }
     golden.verify();
   }

@@ -11,70 +11,72 @@ import org.junit.jupiter.api.Test;
 
 class RebuildThreadsTest {
   private final RebuildThreads threads = new RebuildThreads();
-  private final AtomicInteger begun = new AtomicInteger();
-  private final CountDownLatch goesOn = new CountDownLatch(1);
+  private final AtomicInteger startedCount = new AtomicInteger();
+  private final CountDownLatch resume = new CountDownLatch(1);
 
   private void rebuild() {
-    begun.incrementAndGet();
+    startedCount.incrementAndGet();
     try {
-      goesOn.await();
+      resume.await();
     } catch (InterruptedException e) {
-      throw new AssertionError("a rebuild is never interrupted", e);
+      throw new AssertionError("a rebuild must not be interrupted", e);
     }
   }
 
   @Test
-  void oneGroupIsRebuiltOnceAtATimeAndOthersBesideIt() {
+  void runsOneRebuildPerGroupAndDifferentGroupsConcurrently() {
     threads.start(1, 1, this::rebuild);
     threads.start(1, 1, this::rebuild);
     threads.start(1, 2, this::rebuild);
-    Awaitility.await().until(() -> begun.get() == 2);
-    goesOn.countDown();
+    Awaitility.await().until(() -> startedCount.get() == 2);
+    resume.countDown();
     threads.join();
 
-    assertThat(begun).hasValue(2);
+    assertThat(startedCount).hasValue(2);
     threads.start(1, 1, this::rebuild);
     threads.join();
-    assertThat(begun).hasValue(3);
+    assertThat(startedCount).hasValue(3);
   }
 
   @Test
-  void aRebuildThatEndsWithAnErrorDoesNotKeepTheNextFromStarting() {
+  void errorInRebuildDoesNotBlockNextRebuild() {
     threads.start(
         1,
         1,
         () -> {
           Thread.currentThread().setUncaughtExceptionHandler((_, _) -> {});
-          throw new OutOfMemoryError("in a rebuild");
+          throw new OutOfMemoryError("injected rebuild error");
         });
     threads.join();
-    goesOn.countDown();
+    resume.countDown();
 
     threads.start(1, 1, this::rebuild);
 
     threads.join();
-    assertThat(begun).hasValue(1);
+    assertThat(startedCount).hasValue(1);
   }
 
   @Test
-  void aBrokerEndsOnlyWhenItsRebuildsHaveEndedEvenIfItIsInterrupted() {
+  void joinWaitsForRebuildsEvenIfInterrupted() {
     threads.start(1, 1, this::rebuild);
-    CompletableFuture<Boolean> joined = new CompletableFuture<>();
-    Thread joining =
+    CompletableFuture<Boolean> interruptedAfterJoin = new CompletableFuture<>();
+    Thread joiningThread =
         Thread.ofPlatform()
             .start(
                 () -> {
                   threads.join();
-                  joined.complete(Thread.currentThread().isInterrupted());
+                  interruptedAfterJoin.complete(Thread.currentThread().isInterrupted());
                 });
-    Awaitility.await().until(() -> joining.getState() == Thread.State.WAITING);
-    joining.interrupt();
+    Awaitility.await().until(() -> joiningThread.getState() == Thread.State.WAITING);
+    joiningThread.interrupt();
     Awaitility.await()
-        .until(() -> !joining.isInterrupted() && joining.getState() == Thread.State.WAITING);
-    assertThat(joined).isNotDone();
+        .until(
+            () ->
+                !joiningThread.isInterrupted() && joiningThread.getState() == Thread.State.WAITING);
+    assertThat(interruptedAfterJoin).isNotDone();
 
-    goesOn.countDown();
+    resume.countDown();
 
-    assertThat(joined).succeedsWithin(Duration.ofSeconds(20)).isEqualTo(true);
+    assertThat(interruptedAfterJoin).succeedsWithin(Duration.ofSeconds(20)).isEqualTo(true);
   }
 }

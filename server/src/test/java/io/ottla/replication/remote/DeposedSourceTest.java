@@ -6,9 +6,9 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.TestCluster;
 import io.ottla.replication.api.ReplicaFiles;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.journal.VoteFile;
-import io.ottla.replication.remote.Machines.Machine;
+import io.ottla.replication.remote.RemoteTestCluster.TestNode;
 import io.ottla.replication.transport.FastFailover;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -18,7 +18,10 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A replica has lost its journal, and the leader that answers it has been replaced unawares. */
+/**
+ * Tests a replica that has lost its journal and can reach only a deposed leader that has not yet
+ * stepped down.
+ */
 class DeposedSourceTest {
   private static final int DEPOSED = 1;
   private static final int LEADER = 2;
@@ -27,60 +30,68 @@ class DeposedSourceTest {
   @TempDir Path directory;
 
   @Test
-  void aReplicaIsNotRebuiltFromALeaderThatLacksWhatItAcked() throws Exception {
-    Duration patient = Duration.ofSeconds(6);
-    try (Machines machines =
-        new Machines(directory, TestCluster.patient(patient), Duration.ofSeconds(1))) {
-      machines.awaitPreferredLeader();
-      submit(machines, DEPOSED, "first");
-      machines.awaitAgreement();
-      machines.isolate(DEPOSED, true);
-      Machine next = machines.machine(LEADER);
-      FastFailover.begin(
-          next.network, next.network.spec(Machines.GROUP), next.network.peerId(DEPOSED));
-      submit(machines, LEADER, "acked");
+  void replicaIsNotRebuiltFromDeposedLeaderThatLacksAckedEntries() throws Exception {
+    Duration electionTimeout = Duration.ofSeconds(6);
+    try (RemoteTestCluster cluster =
+        new RemoteTestCluster(
+            directory, TestCluster.withElectionTimeout(electionTimeout), Duration.ofSeconds(1))) {
+      cluster.awaitPreferredLeader();
+      submitUntilApplied(cluster, DEPOSED, "first");
+      cluster.awaitConvergence();
+      cluster.setIsolated(DEPOSED, true);
+      TestNode newLeader = cluster.node(LEADER);
+      FastFailover.trigger(
+          newLeader.network,
+          newLeader.network.spec(RemoteTestCluster.GROUP),
+          newLeader.network.peerId(DEPOSED));
+      submitUntilApplied(cluster, LEADER, "acked");
 
-      machines.crash(LOST);
-      loseAllButTheVote(machines, next);
-      machines.isolate(LEADER, true);
-      machines.cable(DEPOSED, LOST).hang(false);
-      machines.cable(LOST, DEPOSED).hang(false);
-      machines.start(LOST, true);
+      cluster.crash(LOST);
+      deleteAllButVoteFile(cluster, newLeader);
+      cluster.setIsolated(LEADER, true);
+      cluster.proxy(DEPOSED, LOST).setBlocked(false);
+      cluster.proxy(LOST, DEPOSED).setBlocked(false);
+      cluster.start(LOST, true);
 
       Awaitility.await()
           .during(Duration.ofSeconds(2))
-          .until(() -> !machines.machine(LOST).broker.status(Machines.GROUP).running());
-      machines.isolate(LEADER, false);
-      machines.isolate(DEPOSED, false);
-      assertThat(machines.awaitAgreement()).contains("first", "acked");
+          .until(() -> !cluster.node(LOST).broker.status(RemoteTestCluster.GROUP).running());
+      cluster.setIsolated(LEADER, false);
+      cluster.setIsolated(DEPOSED, false);
+      assertThat(cluster.awaitConvergence()).contains("first", "acked");
     }
   }
 
-  /** Submits until it is applied, as a busy machine may lose a leader meanwhile. */
-  private static void submit(Machines machines, int id, String payload) {
+  /**
+   * Retries until the payload is applied, because leadership can change on an overloaded test host.
+   */
+  private static void submitUntilApplied(RemoteTestCluster cluster, int id, String payload) {
     Awaitility.await()
         .until(
             () -> {
-              Optional<Leadership> led = machines.ledBy(id);
-              return led.isPresent()
-                  && Machines.soon(
-                          machines
-                              .machine(id)
+              Optional<Leadership> leadership = cluster.leadershipOf(id);
+              return leadership.isPresent()
+                  && RemoteTestCluster.awaitResult(
+                          cluster
+                              .node(id)
                               .network
-                              .group(Machines.GROUP)
-                              .submit(led.get().term(), Machines.bytes(payload)))
-                      instanceof RoundOutcome.Applied;
+                              .group(RemoteTestCluster.GROUP)
+                              .submit(leadership.get().term(), RemoteTestCluster.bytes(payload)))
+                      instanceof ProposalOutcome.Applied;
             });
   }
 
-  private static void loseAllButTheVote(Machines machines, Machine any) throws IOException {
+  private static void deleteAllButVoteFile(RemoteTestCluster cluster, TestNode anyNode)
+      throws IOException {
     SystemDisk disk = new SystemDisk();
-    Path broker = machines.brokerDirectory(LOST);
-    Path vote =
-        new ReplicaFiles(broker, any.network.spec(Machines.GROUP)).journal().resolve(VoteFile.NAME);
-    byte[] kept = disk.readAll(vote);
-    disk.deleteTree(broker);
-    disk.createDirectories(vote.getParent());
-    disk.writeDurably(vote, kept);
+    Path brokerDirectory = cluster.brokerDirectory(LOST);
+    Path voteFile =
+        new ReplicaFiles(brokerDirectory, anyNode.network.spec(RemoteTestCluster.GROUP))
+            .journal()
+            .resolve(VoteFile.NAME);
+    byte[] voteBytes = disk.readAll(voteFile);
+    disk.deleteTree(brokerDirectory);
+    disk.createDirectories(voteFile.getParent());
+    disk.writeDurably(voteFile, voteBytes);
   }
 }

@@ -21,11 +21,11 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 class PinnedSourcesTest {
-  private final AtomicInteger closed = new AtomicInteger();
+  private final AtomicInteger closeCount = new AtomicInteger();
   private final UUID group = UUID.randomUUID();
 
-  /** A source with two files: the first has five bytes, the second is gone. */
-  private final class Source implements ReplicaSource {
+  /** A source with two files: the first has five bytes, and the second is missing. */
+  private final class FakeSource implements ReplicaSource {
     @Override
     public Checkpoint checkpoint() {
       return new Checkpoint(
@@ -53,19 +53,23 @@ class PinnedSourcesTest {
 
     @Override
     public void close() {
-      closed.incrementAndGet();
+      closeCount.incrementAndGet();
     }
   }
 
   @Test
-  void piecesOfFilesAndOfTheCheckpointAreRead() throws Exception {
+  void readsChunksOfFilesAndCheckpoint() throws Exception {
     PinnedSources sources = new PinnedSources();
-    SourceLease lease = sources.add(new Source());
+    SourceLease lease = sources.add(new FakeSource());
 
     assertThat(sources.read(lease.id(), 0, 3, 100).orElseThrow().remaining()).isEqualTo(2);
     assertThat(sources.read(lease.id(), 0, 5, 100).orElseThrow().remaining()).isZero();
-    assertThat(sources.read(lease.id(), PinnedSources.CHECKPOINT, 0, 1_000).orElseThrow().array())
-        .startsWith(new Source().checkpoint().toBytes());
+    assertThat(
+            sources
+                .read(lease.id(), PinnedSources.CHECKPOINT_FILE_NUMBER, 0, 1_000)
+                .orElseThrow()
+                .array())
+        .startsWith(new FakeSource().checkpoint().toBytes());
     assertThatThrownBy(() -> sources.read(lease.id(), 1, 0, 1))
         .isInstanceOf(NoSuchFileException.class);
     assertThatThrownBy(() -> sources.read(lease.id(), 2, 0, 1)).hasMessageContaining("no file 2");
@@ -74,25 +78,25 @@ class PinnedSourcesTest {
 
     sources.release(lease.id());
     sources.release(lease.id());
-    assertThat(closed).hasValue(1);
+    assertThat(closeCount).hasValue(1);
   }
 
   @Test
-  void aSourceThatNobodyReadsIsReleased() throws Exception {
-    Duration time = Duration.ofMillis(20);
-    AtomicLong nanos = new AtomicLong();
-    PinnedSources sources = new PinnedSources(time, nanos::get);
-    SourceLease read = sources.add(new Source());
-    sources.add(new Source());
+  void idleSourceIsReleased() throws Exception {
+    Duration idleTimeout = Duration.ofMillis(20);
+    AtomicLong nowNanos = new AtomicLong();
+    PinnedSources sources = new PinnedSources(idleTimeout, nowNanos::get);
+    SourceLease activeLease = sources.add(new FakeSource());
+    sources.add(new FakeSource());
 
-    nanos.addAndGet(time.toNanos() - 1);
-    assertThat(sources.read(read.id(), 0, 0, 5)).isPresent();
-    nanos.addAndGet(time.toNanos() - 1);
+    nowNanos.addAndGet(idleTimeout.toNanos() - 1);
+    assertThat(sources.read(activeLease.id(), 0, 0, 5)).isPresent();
+    nowNanos.addAndGet(idleTimeout.toNanos() - 1);
 
-    Awaitility.await().during(time.multipliedBy(5)).until(() -> closed.get() == 1);
-    assertThat(sources.read(read.id(), 0, 0, 5)).isPresent();
-    nanos.addAndGet(time.toNanos());
-    Awaitility.await().until(() -> closed.get() == 2);
+    Awaitility.await().during(idleTimeout.multipliedBy(5)).until(() -> closeCount.get() == 1);
+    assertThat(sources.read(activeLease.id(), 0, 0, 5)).isPresent();
+    nowNanos.addAndGet(idleTimeout.toNanos());
+    Awaitility.await().until(() -> closeCount.get() == 2);
     assertThat(sources.count()).isZero();
   }
 }

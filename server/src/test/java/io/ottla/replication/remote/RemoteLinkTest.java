@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.replication.RaftBroker;
 import io.ottla.replication.TestCluster;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.api.ReplicationSettings;
-import io.ottla.replication.remote.Machines.Machine;
+import io.ottla.replication.remote.RemoteTestCluster.TestNode;
 import io.ottla.replication.transport.FirstElection;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,192 +19,225 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three machines over sockets: what one fault at a time does to entries and to leadership. */
+/**
+ * Tests the effect of single faults on replication and leadership, with three nodes connected by
+ * sockets.
+ */
 class RemoteLinkTest {
-  private static final Duration REPLY_LIMIT = Duration.ofMillis(300);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofMillis(300);
 
   @TempDir Path directory;
 
-  /** Starts machines that keep their leader, however busy this machine is. */
-  private Machines startPatient(Duration electionTimeout) throws IOException {
-    return start(TestCluster.patient(electionTimeout));
+  /**
+   * Starts a cluster with an election timeout chosen to keep the leader stable on a busy test host.
+   */
+  private RemoteTestCluster startWithElectionTimeout(Duration electionTimeout) throws IOException {
+    return start(TestCluster.withElectionTimeout(electionTimeout));
   }
 
-  /** Waits until no follower lacks an entry. A candidate takes no vote from an empty journal. */
-  private Machines start(ReplicationSettings settings) throws IOException {
-    Machines machines = new Machines(directory, settings, REPLY_LIMIT);
+  /**
+   * Starts a cluster and waits until all followers have caught up, because a candidate ignores
+   * votes from replicas with an empty journal.
+   */
+  private RemoteTestCluster start(ReplicationSettings settings) throws IOException {
+    RemoteTestCluster cluster = new RemoteTestCluster(directory, settings, RESPONSE_TIMEOUT);
     FirstElection.await(
-        Machines.GROUP, Machines.ALL.stream().map(id -> machines.machine(id).network).toList());
-    Machine leader = machines.awaitPreferredLeader();
-    for (int id : Machines.ALL) {
-      Awaitility.await().until(() -> appliedBy(machines.machine(id)) == appliedBy(leader));
+        RemoteTestCluster.GROUP,
+        RemoteTestCluster.NODE_IDS.stream().map(id -> cluster.node(id).network).toList());
+    TestNode leader = cluster.awaitPreferredLeader();
+    for (int id : RemoteTestCluster.NODE_IDS) {
+      Awaitility.await().until(() -> appliedIndex(cluster.node(id)) == appliedIndex(leader));
     }
-    return machines;
+    return cluster;
   }
 
-  private static long appliedBy(Machine machine) {
-    return machine.broker.status(Machines.GROUP).appliedIndex();
+  private static long appliedIndex(TestNode node) {
+    return node.broker.status(RemoteTestCluster.GROUP).appliedIndex();
   }
 
-  /** Appends under whoever leads. An entry that was refused is certainly not appended. */
-  private static void submitUntilApplied(Machines machines, List<Integer> ids, String payload) {
+  /**
+   * Submits to whichever of the given nodes is the leader. Retrying is safe because a rejected
+   * entry is never appended.
+   */
+  private static void submitUntilApplied(
+      RemoteTestCluster cluster, List<Integer> ids, String payload) {
     Awaitility.await()
         .atMost(Duration.ofSeconds(30))
         .until(
             () -> {
               for (int id : ids) {
-                if (machines.ledBy(id).isPresent()) {
-                  RoundOutcome outcome = Machines.soon(submit(machines.machine(id), payload));
-                  assertThat(outcome).isNotInstanceOf(RoundOutcome.Unknown.class);
-                  return outcome instanceof RoundOutcome.Applied;
+                if (cluster.leadershipOf(id).isPresent()) {
+                  ProposalOutcome outcome =
+                      RemoteTestCluster.awaitResult(submit(cluster.node(id), payload));
+                  assertThat(outcome).isNotInstanceOf(ProposalOutcome.Unknown.class);
+                  return outcome instanceof ProposalOutcome.Applied;
                 }
               }
               return false;
             });
   }
 
-  private static CompletableFuture<RoundOutcome> submit(Machine leader, String payload) {
-    long term = leader.network.group(Machines.GROUP).leadership().map(Leadership::term).orElse(0L);
-    return leader.network.group(Machines.GROUP).submit(term, Machines.bytes(payload));
+  private static CompletableFuture<ProposalOutcome> submit(TestNode leader, String payload) {
+    long term =
+        leader.network.group(RemoteTestCluster.GROUP).leadership().map(Leadership::term).orElse(0L);
+    return leader
+        .network
+        .group(RemoteTestCluster.GROUP)
+        .submit(term, RemoteTestCluster.bytes(payload));
   }
 
   @Test
-  void entriesReachAllMachinesInOrder() throws Exception {
-    try (Machines machines = startPatient(Duration.ofSeconds(5))) {
-      Machine leader = machines.awaitPreferredLeader();
+  void entriesReplicateToAllNodesInOrder() throws Exception {
+    try (RemoteTestCluster cluster = startWithElectionTimeout(Duration.ofSeconds(5))) {
+      TestNode leader = cluster.awaitPreferredLeader();
       for (int i = 0; i < 50; i++) {
-        assertThat(Machines.soon(submit(leader, "" + i))).isInstanceOf(RoundOutcome.Applied.class);
+        assertThat(RemoteTestCluster.awaitResult(submit(leader, "" + i)))
+            .isInstanceOf(ProposalOutcome.Applied.class);
       }
 
-      assertThat(machines.awaitAgreement()).hasSize(50).startsWith("0", "1").endsWith("49");
-      assertThat(machines.failures).isEmpty();
+      assertThat(cluster.awaitConvergence()).hasSize(50).startsWith("0", "1").endsWith("49");
+      assertThat(cluster.failures).isEmpty();
     }
   }
 
   /**
-   * Otherwise, two of three would count as having the entry, while the only copy is on the leader's
-   * disk. Its followers: one forces nothing, the other cannot be reached.
+   * One follower cannot fsync and the other is unreachable. A premature ack would commit the entry
+   * while its only durable copy is on the leader.
    */
   @Test
-  void entriesThatAreSentAgainAreNotAckedBeforeTheyAreForced() throws Exception {
-    try (Machines machines = startPatient(Duration.ofSeconds(5))) {
-      Machine leader = machines.awaitPreferredLeader();
-      assertThat(Machines.soon(submit(leader, "before"))).isInstanceOf(RoundOutcome.Applied.class);
-      machines.awaitAgreement();
-      machines.isolate(3, true);
-      machines.disk.hang(machines.brokerDirectory(2));
+  void retransmittedEntriesAreNotAckedBeforeFsync() throws Exception {
+    try (RemoteTestCluster cluster = startWithElectionTimeout(Duration.ofSeconds(5))) {
+      TestNode leader = cluster.awaitPreferredLeader();
+      assertThat(RemoteTestCluster.awaitResult(submit(leader, "before")))
+          .isInstanceOf(ProposalOutcome.Applied.class);
+      cluster.awaitConvergence();
+      cluster.setIsolated(3, true);
+      cluster.disk.hang(cluster.brokerDirectory(2));
 
-      CompletableFuture<RoundOutcome> round = submit(leader, "not forced");
+      CompletableFuture<ProposalOutcome> proposal = submit(leader, "not forced");
 
       Awaitility.await()
-          .during(REPLY_LIMIT.multipliedBy(5))
-          .atMost(REPLY_LIMIT.multipliedBy(10))
-          .until(() -> !round.isDone());
-      machines.disk.letGo();
-      assertThat(Machines.soon(round)).isInstanceOf(RoundOutcome.Applied.class);
-      machines.isolate(3, false);
-      assertThat(machines.awaitAgreement()).containsExactly("before", "not forced");
+          .during(RESPONSE_TIMEOUT.multipliedBy(5))
+          .atMost(RESPONSE_TIMEOUT.multipliedBy(10))
+          .until(() -> !proposal.isDone());
+      cluster.disk.resume();
+      assertThat(RemoteTestCluster.awaitResult(proposal))
+          .isInstanceOf(ProposalOutcome.Applied.class);
+      cluster.setIsolated(3, false);
+      assertThat(cluster.awaitConvergence()).containsExactly("before", "not forced");
     }
   }
 
   @Test
-  void aLeaderWhoseFollowersForceSlowlyStaysTheLeader() throws Exception {
-    try (Machines machines = startPatient(Duration.ofSeconds(1))) {
-      Machine leader = machines.awaitPreferredLeader();
-      Optional<Leadership> before = leader.network.group(Machines.GROUP).leadership();
-      machines.disk.hang(machines.brokerDirectory(2), machines.brokerDirectory(3));
+  void leaderKeepsLeadershipWhileFollowersFsyncSlowly() throws Exception {
+    try (RemoteTestCluster cluster = startWithElectionTimeout(Duration.ofSeconds(1))) {
+      TestNode leader = cluster.awaitPreferredLeader();
+      Optional<Leadership> initialLeadership =
+          leader.network.group(RemoteTestCluster.GROUP).leadership();
+      cluster.disk.hang(cluster.brokerDirectory(2), cluster.brokerDirectory(3));
 
-      CompletableFuture<RoundOutcome> round = submit(leader, "slow");
+      CompletableFuture<ProposalOutcome> proposal = submit(leader, "slow");
 
       Awaitility.await()
           .during(Duration.ofSeconds(5))
-          .until(() -> leader.network.group(Machines.GROUP).leadership().equals(before));
-      machines.disk.letGo();
-      assertThat(Machines.soon(round)).isInstanceOf(RoundOutcome.Applied.class);
+          .until(
+              () ->
+                  leader
+                      .network
+                      .group(RemoteTestCluster.GROUP)
+                      .leadership()
+                      .equals(initialLeadership));
+      cluster.disk.resume();
+      assertThat(RemoteTestCluster.awaitResult(proposal))
+          .isInstanceOf(ProposalOutcome.Applied.class);
     }
   }
 
   @Test
-  void followersApplyTheLastEntryWithoutWaitingForTheNext() throws Exception {
-    try (Machines machines = startPatient(Duration.ofSeconds(10))) {
-      Machine leader = machines.awaitPreferredLeader();
+  void followersApplyLastEntryWithoutWaitingForNext() throws Exception {
+    try (RemoteTestCluster cluster = startWithElectionTimeout(Duration.ofSeconds(10))) {
+      TestNode leader = cluster.awaitPreferredLeader();
 
-      assertThat(Machines.soon(submit(leader, "last"))).isInstanceOf(RoundOutcome.Applied.class);
+      assertThat(RemoteTestCluster.awaitResult(submit(leader, "last")))
+          .isInstanceOf(ProposalOutcome.Applied.class);
 
-      // Heartbeats would come only every five seconds.
+      // The timeout is shorter than the heartbeat interval of five seconds.
       Awaitility.await()
           .atMost(Duration.ofSeconds(4))
-          .until(() -> machines.machine(3).state.payloads().equals(List.of("last")));
+          .until(() -> cluster.node(3).state.payloads().equals(List.of("last")));
     }
   }
 
   @Test
-  void aLeaderThatIsCutOffIsReplacedAndItsLastRoundIsNotAcked() throws Exception {
-    try (Machines machines = startPatient(Duration.ofSeconds(1))) {
-      Machine old = machines.awaitPreferredLeader();
-      submitUntilApplied(machines, Machines.ALL, "before");
-      machines.isolate(old.id, true);
-      CompletableFuture<RoundOutcome> lost = submit(old, "lost");
+  void isolatedLeaderIsReplacedAndItsLastProposalIsNotAcked() throws Exception {
+    try (RemoteTestCluster cluster = startWithElectionTimeout(Duration.ofSeconds(1))) {
+      TestNode oldLeader = cluster.awaitPreferredLeader();
+      submitUntilApplied(cluster, RemoteTestCluster.NODE_IDS, "before");
+      cluster.setIsolated(oldLeader.id, true);
+      CompletableFuture<ProposalOutcome> lostProposal = submit(oldLeader, "lost");
 
-      submitUntilApplied(machines, List.of(2, 3), "after");
-      machines.isolate(old.id, false);
+      submitUntilApplied(cluster, List.of(2, 3), "after");
+      cluster.setIsolated(oldLeader.id, false);
 
-      assertThat(Machines.soon(lost)).isNotInstanceOf(RoundOutcome.Applied.class);
-      assertThat(machines.awaitAgreement()).containsExactly("before", "after");
+      assertThat(RemoteTestCluster.awaitResult(lostProposal))
+          .isNotInstanceOf(ProposalOutcome.Applied.class);
+      assertThat(cluster.awaitConvergence()).containsExactly("before", "after");
     }
   }
 
   @Test
-  void aFollowerThatStandsStillWhileItsLeaderGoesOnIsStalledAndSaysWhy() throws Exception {
-    Duration patient = Duration.ofMinutes(1);
-    ReplicationSettings settings = TestCluster.withTimes(patient, patient, Duration.ofSeconds(3));
-    try (Machines machines = start(settings)) {
-      machines.awaitPreferredLeader();
-      machines.awaitAgreement();
-      RaftBroker third = machines.machine(3).broker;
-      machines.cable(1, 3).hang(true);
+  void followerThatStopsReplicatingReportsStallAndReason() throws Exception {
+    Duration electionTimeout = Duration.ofMinutes(1);
+    ReplicationSettings settings =
+        TestCluster.withTimeouts(electionTimeout, electionTimeout, Duration.ofSeconds(3));
+    try (RemoteTestCluster cluster = start(settings)) {
+      cluster.awaitPreferredLeader();
+      cluster.awaitConvergence();
+      RaftBroker follower = cluster.node(3).broker;
+      cluster.proxy(1, 3).setBlocked(true);
 
-      submitUntilApplied(machines, Machines.ALL, "not at the third");
+      submitUntilApplied(cluster, RemoteTestCluster.NODE_IDS, "not at the third");
 
-      Awaitility.await().until(() -> third.status(Machines.GROUP).stalled().contains("following"));
+      Awaitility.await()
+          .until(() -> follower.status(RemoteTestCluster.GROUP).stalled().contains("following"));
       Awaitility.await()
           .until(
-              () -> third.whyBehind(Machines.GROUP).orElse(""),
-              why -> why.contains("the leader, broker 1, has applied"));
-      machines.cable(1, 3).hang(false);
-      Awaitility.await().until(() -> third.status(Machines.GROUP).stalled().isEmpty());
-      assertThat(third.whyBehind(Machines.GROUP)).isEmpty();
+              () -> follower.outOfSyncReason(RemoteTestCluster.GROUP).orElse(""),
+              reason -> reason.contains("the leader, broker 1, has applied"));
+      cluster.proxy(1, 3).setBlocked(false);
+      Awaitility.await().until(() -> follower.status(RemoteTestCluster.GROUP).stalled().isEmpty());
+      assertThat(follower.outOfSyncReason(RemoteTestCluster.GROUP)).isEmpty();
     }
   }
 
   @Test
-  void aReplicaWithoutALeaderSaysWhoIsMissing() throws Exception {
-    try (Machines machines = startPatient(Duration.ofSeconds(5))) {
-      machines.awaitPreferredLeader();
-      submitUntilApplied(machines, Machines.ALL, "before");
-      machines.awaitAgreement();
-      for (int id : Machines.ALL) {
-        machines.crash(id);
+  void leaderlessReplicaReportsUnreachableBrokers() throws Exception {
+    try (RemoteTestCluster cluster = startWithElectionTimeout(Duration.ofSeconds(5))) {
+      cluster.awaitPreferredLeader();
+      submitUntilApplied(cluster, RemoteTestCluster.NODE_IDS, "before");
+      cluster.awaitConvergence();
+      for (int id : RemoteTestCluster.NODE_IDS) {
+        cluster.crash(id);
       }
 
-      machines.start(3, true);
+      cluster.start(3, true);
 
-      assertThat(machines.machine(3).broker.whyBehind(Machines.GROUP))
+      assertThat(cluster.node(3).broker.outOfSyncReason(RemoteTestCluster.GROUP))
           .contains("it knows no leader; brokers [1, 2] do not answer or take no part");
     }
   }
 
-  /** Time-outs alone would take a minute. */
+  /** A failover that relied on the election timeout would take at least a minute. */
   @Test
-  void aLeaderWhoseProcessHasEndedIsReplacedWithoutWaitingForATimeOut() throws Exception {
-    try (Machines machines = startPatient(Duration.ofMinutes(1))) {
-      Machine old = machines.awaitPreferredLeader();
-      submitUntilApplied(machines, Machines.ALL, "before");
-      machines.awaitAgreement();
+  void terminatedLeaderIsReplacedBeforeElectionTimeout() throws Exception {
+    try (RemoteTestCluster cluster = startWithElectionTimeout(Duration.ofMinutes(1))) {
+      TestNode oldLeader = cluster.awaitPreferredLeader();
+      submitUntilApplied(cluster, RemoteTestCluster.NODE_IDS, "before");
+      cluster.awaitConvergence();
 
-      machines.end(old.id);
+      cluster.terminate(oldLeader.id);
 
-      submitUntilApplied(machines, List.of(2, 3), "after");
+      submitUntilApplied(cluster, List.of(2, 3), "after");
     }
   }
 }

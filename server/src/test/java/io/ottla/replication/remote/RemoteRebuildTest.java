@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.TestCluster;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
-import io.ottla.replication.remote.Machines.Machine;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
+import io.ottla.replication.remote.RemoteTestCluster.TestNode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -16,70 +16,76 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A replica gets its files from another machine. */
+/** Tests rebuilding a replica from another node. */
 class RemoteRebuildTest {
   private static final int ENTRIES = 60;
 
-  /** A connection carries a piece of a file, and less than all files. */
-  private static final long LIFE_BYTES = 300_000;
+  /** Enough for one chunk of a file, but not for the entire transfer. */
+  private static final long MAX_CONNECTION_BYTES = 300_000;
 
   @TempDir Path directory;
-  private Machines machines;
+  private RemoteTestCluster cluster;
 
   @BeforeEach
-  void start() throws Exception {
-    Duration patient = Duration.ofSeconds(3);
-    machines = new Machines(directory, TestCluster.patient(patient), Duration.ofSeconds(1));
-    machines.awaitPreferredLeader();
+  void startCluster() throws Exception {
+    Duration electionTimeout = Duration.ofSeconds(3);
+    cluster =
+        new RemoteTestCluster(
+            directory, TestCluster.withElectionTimeout(electionTimeout), Duration.ofSeconds(1));
+    cluster.awaitPreferredLeader();
   }
 
   @AfterEach
-  void end() throws Exception {
-    machines.close();
+  void closeCluster() throws Exception {
+    cluster.close();
   }
 
-  /** Appends more than the journals keep for a machine that lags. */
-  private void append(String name) throws Exception {
-    Machine leader = machines.awaitPreferredLeader();
-    long term = leader.network.group(Machines.GROUP).leadership().map(Leadership::term).orElse(0L);
+  /** Appends more data than the journals retain for a lagging replica. */
+  private void append(String prefix) throws Exception {
+    TestNode leader = cluster.awaitPreferredLeader();
+    long term =
+        leader.network.group(RemoteTestCluster.GROUP).leadership().map(Leadership::term).orElse(0L);
     for (int i = 0; i < ENTRIES; i++) {
-      String payload = name + i + "x".repeat(8_000);
+      String payload = prefix + i + "x".repeat(8_000);
       assertThat(
-              Machines.soon(
-                  leader.network.group(Machines.GROUP).submit(term, Machines.bytes(payload))))
-          .isInstanceOf(RoundOutcome.Applied.class);
+              RemoteTestCluster.awaitResult(
+                  leader
+                      .network
+                      .group(RemoteTestCluster.GROUP)
+                      .submit(term, RemoteTestCluster.bytes(payload))))
+          .isInstanceOf(ProposalOutcome.Applied.class);
     }
   }
 
   @Test
-  void aReplicaThatLagsBehindThePurgeIsRebuilt() throws Exception {
+  void replicaThatNeedsPurgedEntriesIsRebuilt() throws Exception {
     append("first");
-    machines.crash(3);
+    cluster.crash(3);
     append("second");
 
-    machines.start(3, true);
+    cluster.start(3, true);
 
-    assertThat(machines.awaitAgreement()).hasSize(2 * ENTRIES);
-    assertThat(machines.machine(3).broker.rebuildsBegun()).isPositive();
+    assertThat(cluster.awaitConvergence()).hasSize(2 * ENTRIES);
+    assertThat(cluster.node(3).broker.rebuildsStarted()).isPositive();
   }
 
   @Test
-  void aReplicaWhoseDirectoryIsGoneIsRebuiltThoughConnectionsAreCut() throws Exception {
+  void replicaWithLostDirectoryIsRebuiltDespiteDisconnects() throws Exception {
     append("first");
-    machines.crash(3);
-    new SystemDisk().deleteTree(machines.brokerDirectory(3));
-    List<Cable> cables = List.of(machines.cable(3, 1), machines.cable(3, 2));
-    cables.forEach(cable -> cable.wearOutAfter(LIFE_BYTES));
+    cluster.crash(3);
+    new SystemDisk().deleteTree(cluster.brokerDirectory(3));
+    List<FaultyProxy> proxies = List.of(cluster.proxy(3, 1), cluster.proxy(3, 2));
+    proxies.forEach(proxy -> proxy.disconnectAfterBytes(MAX_CONNECTION_BYTES));
 
-    machines.start(3, true);
+    cluster.start(3, true);
 
     Awaitility.await()
         .atMost(Duration.ofSeconds(40))
-        .until(() -> machines.machine(3).broker.status(Machines.GROUP).running());
-    assertThat(cables.stream().mapToInt(Cable::worn).sum()).isPositive();
-    cables.forEach(cable -> cable.wearOutAfter(Long.MAX_VALUE));
+        .until(() -> cluster.node(3).broker.status(RemoteTestCluster.GROUP).running());
+    assertThat(proxies.stream().mapToInt(FaultyProxy::byteLimitDisconnects).sum()).isPositive();
+    proxies.forEach(proxy -> proxy.disconnectAfterBytes(Long.MAX_VALUE));
     append("second");
-    assertThat(machines.awaitAgreement()).hasSize(2 * ENTRIES);
-    assertThat(machines.failures).isEmpty();
+    assertThat(cluster.awaitConvergence()).hasSize(2 * ENTRIES);
+    assertThat(cluster.failures).isEmpty();
   }
 }

@@ -23,62 +23,63 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class SerialRpcSenderTest {
-  private static final Duration LONG = Duration.ofSeconds(20);
-  private static final int KIND = 7;
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+  private static final int FRAME_KIND = 7;
 
   @AutoClose private PeerServer server;
   @AutoClose private PeerClient client;
 
   @BeforeEach
-  void listens() throws IOException {
+  void startServer() throws IOException {
     server =
         PeerServer.start(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), Optional.empty());
-    server.serve(
+    server.register(
         "echo",
         new PeerService() {
           @Override
-          public int longestRequestBytes() {
+          public int maxRequestBytes() {
             return 100;
           }
 
           @Override
-          public Answers connected() {
+          public ConnectionHandler newHandler() {
             return request -> request;
           }
         });
     client = new PeerClient(server::address, Optional.empty(), "echo");
   }
 
-  private static Frame numbered(int number) {
-    return Frame.of(KIND, new byte[] {(byte) number});
+  private static Frame numberedFrame(int number) {
+    return Frame.of(FRAME_KIND, new byte[] {(byte) number});
   }
 
   @Test
-  void callsAreAnsweredInTheirOrder() throws Exception {
-    List<Integer> answered = new ArrayList<>();
-    try (SerialRpcSender lane = new SerialRpcSender(client, Thread::new, true)) {
+  void callsCompleteInOrder() throws Exception {
+    List<Integer> responseOrder = new ArrayList<>();
+    try (SerialRpcSender sender = new SerialRpcSender(client, Thread::new, true)) {
       List<CompletableFuture<?>> calls = new ArrayList<>();
       for (int i = 0; i < 100; i++) {
         int number = i;
         calls.add(
-            lane.call(() -> numbered(number), LONG)
-                .thenAccept(answer -> answered.add((int) answer.body().get())));
+            sender
+                .call(() -> numberedFrame(number), TIMEOUT)
+                .thenAccept(response -> responseOrder.add((int) response.body().get())));
       }
       CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new)).get(30, TimeUnit.SECONDS);
     }
 
-    assertThat(answered).hasSize(100).isSorted();
+    assertThat(responseOrder).hasSize(100).isSorted();
   }
 
-  /** A leader waits for ever otherwise. */
+  /** A call that never completes would block the leader forever. */
   @Test
-  void noCallIsForgottenWheneverTheLaneIsClosed() throws Exception {
+  void everyCallCompletesWhenSenderIsClosedConcurrently() throws Exception {
     SplittableRandom random = new SplittableRandom(Long.getLong("ottla.seed", 1));
     for (int round = 0; round < 200; round++) {
-      SerialRpcSender lane = new SerialRpcSender(client, Thread::new, true);
+      SerialRpcSender sender = new SerialRpcSender(client, Thread::new, true);
       long pauseNanos = random.nextLong(300_000);
-      Thread closing =
+      Thread closingThread =
           Thread.ofPlatform()
               .start(
                   () -> {
@@ -86,46 +87,46 @@ class SerialRpcSenderTest {
                     while (System.nanoTime() - startNanos < pauseNanos) {
                       Thread.onSpinWait();
                     }
-                    lane.close();
+                    sender.close();
                   });
       for (int i = 0; i < 20; i++) {
-        CompletableFuture<Frame> call = lane.call(() -> numbered(1), LONG);
+        CompletableFuture<Frame> call = sender.call(() -> numberedFrame(1), TIMEOUT);
         try {
-          assertThat(call.get(30, TimeUnit.SECONDS).kind()).isEqualTo(KIND);
+          assertThat(call.get(30, TimeUnit.SECONDS).kind()).isEqualTo(FRAME_KIND);
         } catch (ExecutionException e) {
           assertThat(e).hasCauseInstanceOf(IOException.class);
         }
       }
-      closing.join();
+      closingThread.join();
     }
   }
 
-  /** A system may limit the threads of a process. */
+  /** The operating system may limit the number of threads of a process. */
   @Test
-  void aCallFailsWithoutAThreadAndALaterOneFindsOne() throws Exception {
-    AtomicBoolean isFull = new AtomicBoolean(true);
-    try (SerialRpcSender lane =
-        new SerialRpcSender(client, task -> new LimitedThread(task, isFull), true)) {
-      CompletableFuture<Frame> first = lane.call(() -> numbered(1), LONG);
-      assertThat(first).isCompletedExceptionally();
+  void callFailsIfThreadCannotStartAndLaterCallSucceeds() throws Exception {
+    AtomicBoolean atThreadLimit = new AtomicBoolean(true);
+    try (SerialRpcSender sender =
+        new SerialRpcSender(client, task -> new LimitedThread(task, atThreadLimit), true)) {
+      CompletableFuture<Frame> firstCall = sender.call(() -> numberedFrame(1), TIMEOUT);
+      assertThat(firstCall).isCompletedExceptionally();
 
-      isFull.set(false);
-      assertThat(lane.call(() -> numbered(2), LONG).get(30, TimeUnit.SECONDS).kind())
-          .isEqualTo(KIND);
+      atThreadLimit.set(false);
+      assertThat(sender.call(() -> numberedFrame(2), TIMEOUT).get(30, TimeUnit.SECONDS).kind())
+          .isEqualTo(FRAME_KIND);
     }
   }
 
   private static final class LimitedThread extends Thread {
-    private final AtomicBoolean isFull;
+    private final AtomicBoolean atThreadLimit;
 
-    private LimitedThread(Runnable task, AtomicBoolean isFull) {
+    private LimitedThread(Runnable task, AtomicBoolean atThreadLimit) {
       super(task);
-      this.isFull = isFull;
+      this.atThreadLimit = atThreadLimit;
     }
 
     @Override
     public void start() {
-      if (isFull.get()) {
+      if (atThreadLimit.get()) {
         throw new OutOfMemoryError("unable to create native thread");
       }
       super.start();

@@ -3,7 +3,7 @@ package io.ottla.replication.remote;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.api.ReplicationSettings;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -16,64 +16,75 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three machines with the times of production, which are slower than these times expect. */
+/**
+ * Tests three nodes with production settings on a network whose latency exceeds the election
+ * timeout.
+ */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 @Tag("slow")
 class SlowLinksTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @TempDir Path directory;
 
-  /** Starts the machines again behind slow cables, so that they have no connection yet. */
-  private Machines start(Duration hello, Duration answer) throws IOException {
-    Machines machines =
-        new Machines(directory, ReplicationSettings.production(), Duration.ofSeconds(3));
-    machines.awaitPreferredLeader();
+  /**
+   * Starts a cluster, then restarts its nodes with the delays in place, so that they must
+   * reconnect.
+   */
+  private RemoteTestCluster startWithDelays(Duration handshakeDelay, Duration responseDelay)
+      throws IOException {
+    RemoteTestCluster cluster =
+        new RemoteTestCluster(directory, ReplicationSettings.production(), Duration.ofSeconds(3));
+    cluster.awaitPreferredLeader();
     Awaitility.await()
         .until(
             () ->
-                Machines.ALL.stream()
-                    .allMatch(id -> machines.machine(id).broker.status(Machines.GROUP).upToDate()));
-    for (int id : Machines.ALL) {
-      machines.crash(id);
-      Machines.ALL.forEach(other -> machines.cable(id, other).slow(hello, answer));
+                RemoteTestCluster.NODE_IDS.stream()
+                    .allMatch(
+                        id -> cluster.node(id).broker.status(RemoteTestCluster.GROUP).upToDate()));
+    for (int id : RemoteTestCluster.NODE_IDS) {
+      cluster.crash(id);
+      RemoteTestCluster.NODE_IDS.forEach(
+          other -> cluster.proxy(id, other).delayResponses(handshakeDelay, responseDelay));
     }
-    for (int id : Machines.ALL) {
-      machines.start(id, true);
+    for (int id : RemoteTestCluster.NODE_IDS) {
+      cluster.start(id, true);
     }
-    return machines;
+    return cluster;
   }
 
-  private static void assertElectsAndKeepsALeader(Machines machines) throws Exception {
-    Awaitility.await().atMost(PATIENCE).until(() -> machines.ledBy(1).isPresent());
-    Optional<Leadership> elected = machines.ledBy(1);
+  private static void assertElectsStableLeader(RemoteTestCluster cluster) throws Exception {
+    Awaitility.await().atMost(TIMEOUT).until(() -> cluster.leadershipOf(1).isPresent());
+    Optional<Leadership> leadership = cluster.leadershipOf(1);
 
     for (String payload : new String[] {"one", "two", "three"}) {
-      var round =
-          machines
-              .machine(1)
+      var proposal =
+          cluster
+              .node(1)
               .network
-              .group(Machines.GROUP)
-              .submit(elected.orElseThrow().term(), Machines.bytes(payload));
-      assertThat(Machines.soon(round)).isInstanceOf(RoundOutcome.Applied.class);
+              .group(RemoteTestCluster.GROUP)
+              .submit(leadership.orElseThrow().term(), RemoteTestCluster.bytes(payload));
+      assertThat(RemoteTestCluster.awaitResult(proposal))
+          .isInstanceOf(ProposalOutcome.Applied.class);
     }
 
-    assertThat(machines.awaitAgreement()).containsExactly("one", "two", "three");
-    assertThat(machines.ledBy(1)).isEqualTo(elected);
-    assertThat(machines.failures).isEmpty();
+    assertThat(cluster.awaitConvergence()).containsExactly("one", "two", "three");
+    assertThat(cluster.leadershipOf(1)).isEqualTo(leadership);
+    assertThat(cluster.failures).isEmpty();
   }
 
   @Test
-  void aLeaderIsElectedAndKeptThoughEachHandshakeTakesLongerThanAnElection() throws Exception {
-    try (Machines machines = start(Duration.ofSeconds(3), Duration.ZERO)) {
-      assertElectsAndKeepsALeader(machines);
+  void electsStableLeaderWhenHandshakesExceedElectionTimeout() throws Exception {
+    try (RemoteTestCluster cluster = startWithDelays(Duration.ofSeconds(3), Duration.ZERO)) {
+      assertElectsStableLeader(cluster);
     }
   }
 
   @Test
-  void aLeaderIsElectedAndKeptThoughEachAnswerTakesLongerThanAnElection() throws Exception {
-    try (Machines machines = start(Duration.ofMillis(1_500), Duration.ofMillis(1_500))) {
-      assertElectsAndKeepsALeader(machines);
+  void electsStableLeaderWhenResponsesExceedElectionTimeout() throws Exception {
+    try (RemoteTestCluster cluster =
+        startWithDelays(Duration.ofMillis(1_500), Duration.ofMillis(1_500))) {
+      assertElectsStableLeader(cluster);
     }
   }
 }

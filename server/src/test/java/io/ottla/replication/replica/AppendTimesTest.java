@@ -9,34 +9,34 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class AppendTimesTest {
-  private static final long YEAR = 365L * 24 * 3600 * 1000;
+  private static final long YEAR_MS = 365L * 24 * 3600 * 1000;
 
   private final AtomicLong nowMs = new AtomicLong(1_000_000_000);
-  private final AppendTimes times = new AppendTimes(() -> Instant.ofEpochMilli(nowMs.get()));
+  private final AppendTimes appendTimes = new AppendTimes(() -> Instant.ofEpochMilli(nowMs.get()));
 
   @Test
-  void neverGoBackBehindWhatWasApplied() {
+  void appendTimeNeverPrecedesLastAppliedTime() {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     Random random = new Random(seed);
-    long last = Long.MIN_VALUE;
+    long lastTimeMs = Long.MIN_VALUE;
     for (int i = 0; i < 10_000; i++) {
       nowMs.addAndGet(random.nextLong(-1_000, 1_050));
 
-      long next = times.next();
+      long nextTimeMs = appendTimes.next();
 
-      assertThat(next).as("seed=%d", seed).isGreaterThanOrEqualTo(last);
-      times.applied(next);
-      last = next;
+      assertThat(nextTimeMs).as("seed=%d", seed).isGreaterThanOrEqualTo(lastTimeMs);
+      appendTimes.onApplied(nextTimeMs);
+      lastTimeMs = nextTimeMs;
     }
   }
 
   @Test
-  void areNotDraggedAlongByATimeOfAWrongYear() {
-    times.applied(nowMs.get() + YEAR);
+  void appendTimeIgnoresAppliedTimeFarInFuture() {
+    appendTimes.onApplied(nowMs.get() + YEAR_MS);
 
-    assertThat(times.next()).isEqualTo(nowMs.get());
-    times.applied(nowMs.get());
+    assertThat(appendTimes.next()).isEqualTo(nowMs.get());
+    appendTimes.onApplied(nowMs.get());
     nowMs.addAndGet(-1_000);
-    assertThat(times.next()).isEqualTo(nowMs.get() + 1_000);
+    assertThat(appendTimes.next()).isEqualTo(nowMs.get() + 1_000);
   }
 }

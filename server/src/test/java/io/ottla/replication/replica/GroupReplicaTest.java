@@ -11,7 +11,7 @@ import io.ottla.replication.api.ReplicatedState;
 import io.ottla.replication.api.ReplicatedState.Capture;
 import io.ottla.replication.api.ReplicatedState.LostReplicaException;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.transport.ClusterNetwork;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -33,34 +33,34 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One replica between the engine and its state, which are the test's. */
+/** Tests a single replica with a fake Ratis division and a fake state machine. */
 class GroupReplicaTest {
   @TempDir Path directory;
 
   private final GroupSpec spec = new GroupSpec(1, UUID.randomUUID(), List.of(1, 2, 3), 1);
   private final ClusterNetwork network = new ClusterNetwork(UUID.randomUUID(), List.of(spec));
-  private final FakeDivision engine = new FakeDivision(network, spec, 1);
-  private final List<Long> applied = new ArrayList<>();
+  private final FakeDivision ratis = new FakeDivision(network, spec, 1);
+  private final List<Long> appliedIndexes = new ArrayList<>();
   private final List<String> failures = new ArrayList<>();
-  private volatile Throwable failNext;
+  private volatile Throwable applyFailure;
   private GroupReplica replica;
 
   @BeforeEach
-  void itLeads() throws Exception {
-    engine.leads = true;
-    engine.ready = true;
+  void createLeader() throws Exception {
+    ratis.isLeader = true;
+    ratis.isLeaderReady = true;
     replica =
-        engine.replica(
+        ratis.createReplica(
             directory,
-            FakeDivision.proxy(this::ofState, ReplicatedState.class),
+            FakeDivision.proxy(this::handleStateCall, ReplicatedState.class),
             (_, reason, _) -> failures.add(reason));
   }
 
-  private Object ofState(String name, Object[] arguments) throws Exception {
-    return switch (name) {
+  private Object handleStateCall(String methodName, Object[] arguments) throws Exception {
+    return switch (methodName) {
       case "apply" -> {
-        applied.add(((Entry) arguments[0]).index());
-        switch (failNext) {
+        appliedIndexes.add(((Entry) arguments[0]).index());
+        switch (applyFailure) {
           case null -> {}
           case Error error -> throw error;
           case Throwable failure -> throw (Exception) failure;
@@ -72,48 +72,48 @@ class GroupReplicaTest {
     };
   }
 
-  private static TransactionContext transaction(Proposal round) {
-    return FakeDivision.proxy((_, _) -> round, TransactionContext.class);
+  private static TransactionContext transaction(Proposal proposal) {
+    return FakeDivision.proxy((_, _) -> proposal, TransactionContext.class);
   }
 
-  private void isElected(long term) {
+  private void becomeLeader(long term) {
     replica.notifyConfigurationChanged(term, 0, RaftConfigurationProto.getDefaultInstance());
     replica.notifyLeaderReady();
   }
 
   @Test
-  void aStateThatFailedInAnEntryIsNeitherTouchedAgainNorCaptured() throws Exception {
-    engine.apply(1).get();
-    failNext = new OutOfMemoryError("in the middle of entry 2");
+  void failedApplyPreventsFurtherAppliesAndCheckpoints() throws Exception {
+    ratis.apply(1).get();
+    applyFailure = new OutOfMemoryError("in the middle of entry 2");
 
-    assertThat(engine.apply(2)).isCompletedExceptionally();
+    assertThat(ratis.apply(2)).isCompletedExceptionally();
 
-    failNext = null;
-    assertThat(engine.apply(2)).isCompletedExceptionally();
-    assertThat(engine.apply(3)).isCompletedExceptionally();
-    assertThat(applied).containsExactly(1L, 2L);
+    applyFailure = null;
+    assertThat(ratis.apply(2)).isCompletedExceptionally();
+    assertThat(ratis.apply(3)).isCompletedExceptionally();
+    assertThat(appliedIndexes).containsExactly(1L, 2L);
     assertThat(replica.getLastAppliedTermIndex().getIndex()).isEqualTo(1);
     assertThatThrownBy(replica::capture).hasMessage("state is broken");
     assertThat(failures).containsExactly("apply failed at index 2");
   }
 
   @Test
-  void aLostStateTakesNoPartAndItsBrokerGoesOn() throws Exception {
-    engine.apply(1).get();
-    failNext = new LostReplicaException("a damaged batch");
+  void lostStateTakesReplicaOfflineWithoutFailingBroker() throws Exception {
+    ratis.apply(1).get();
+    applyFailure = new LostReplicaException("corrupt batch");
 
-    assertThat(engine.apply(2)).isCompletedExceptionally();
+    assertThat(ratis.apply(2)).isCompletedExceptionally();
 
-    assertThat(replica.isLost()).isTrue();
+    assertThat(replica.hasLostData()).isTrue();
     assertThat(replica.status().running()).isFalse();
     assertThatThrownBy(replica::capture).isInstanceOf(LostReplicaException.class);
-    isElected(4);
+    becomeLeader(4);
     assertThat(network.group(1).leadership()).isEmpty();
     assertThat(failures).isEmpty();
   }
 
   @Test
-  void aWriteThatFailsByItselfFailsTheBrokerEvenWhileTheReplicaIsTakenOut() {
+  void journalIoErrorFailsBrokerEvenDuringExpectedClose() {
     replica.expectClose();
 
     replica.notifyLogFailed(new IOException("Input/output error"), null);
@@ -121,9 +121,9 @@ class GroupReplicaTest {
     assertThat(failures).containsExactly("journal of group 1 failed");
   }
 
-  /** A thread that was just given a write looks idle until it gets a processor. */
+  /** A journal thread that has just received a write appears idle until it is scheduled. */
   @Test
-  void aWriteThatTheCloseInterruptsDoesNotFailTheBroker() throws Exception {
+  void writeInterruptedByCloseDoesNotFailBroker() throws Exception {
     Thread writer =
         Thread.ofPlatform()
             .daemon()
@@ -137,58 +137,59 @@ class GroupReplicaTest {
                   }
                 });
     Awaitility.await().until(() -> writer.getState() == Thread.State.TIMED_WAITING);
-    RaftLog closed = FakeDivision.proxy((_, _) -> false, RaftLog.class);
+    RaftLog closedLog = FakeDivision.proxy((_, _) -> false, RaftLog.class);
 
-    replica.wake(() -> closed);
+    replica.wakeWriter(() -> closedLog);
 
     assertThat(writer.join(Duration.ofSeconds(30))).isTrue();
     assertThat(failures).isEmpty();
   }
 
-  /** The engine tells it that it leads before it has applied the first entry. */
+  /** Ratis notifies the replica of its leadership before the first entry is applied. */
   @Test
-  void theFirstLeaderOfAGroupStaysUpToDateWhenItLosesTheOthers() throws Exception {
+  void firstLeaderStaysUpToDateAfterSteppingDown() throws Exception {
     assertThat(replica.getLastAppliedTermIndex().getIndex()).isEqualTo(-1);
-    isElected(1);
-    engine.apply(0).get();
+    becomeLeader(1);
+    ratis.apply(0).get();
 
-    engine.leads = false;
+    ratis.isLeader = false;
 
     assertThat(replica.status().upToDate()).isTrue();
   }
 
   @Test
-  void aRoundOfAnotherTermGetsNoPlaceAndIsNotAppended() throws Exception {
-    Proposal round = new Proposal(3, ByteBuffer.allocate(1));
-    engine.term = 4;
+  void proposalFromAnotherTermIsNotAppended() throws Exception {
+    Proposal proposal = new Proposal(3, ByteBuffer.allocate(1));
+    ratis.term = 4;
 
-    assertThatThrownBy(() -> replica.preAppendTransaction(transaction(round)))
+    assertThatThrownBy(() -> replica.preAppendTransaction(transaction(proposal)))
         .isInstanceOf(StateMachineException.class);
 
-    round.failed("refused");
-    assertThat(round.outcome().get(20, TimeUnit.SECONDS))
-        .isInstanceOf(RoundOutcome.NotAppended.class);
+    proposal.fail("rejected");
+    assertThat(proposal.outcome().get(20, TimeUnit.SECONDS))
+        .isInstanceOf(ProposalOutcome.NotAppended.class);
   }
 
   @Test
-  void aRoundThatWasGivenUpIsKeptOutOfTheJournal() {
-    Proposal round = new Proposal(1, ByteBuffer.allocate(1));
-    round.failed("its leader's broker has ended");
+  void failedProposalIsNotAppended() {
+    Proposal proposal = new Proposal(1, ByteBuffer.allocate(1));
+    proposal.fail("leader's broker stopped");
 
-    assertThatThrownBy(() -> replica.preAppendTransaction(transaction(round)))
+    assertThatThrownBy(() -> replica.preAppendTransaction(transaction(proposal)))
         .isInstanceOf(StateMachineException.class);
   }
 
   @Test
-  void aRoundWhoseLeaderWasDisownedGetsItsOutcomeFromAnotherReplica() throws Exception {
-    FakeDivision other = new FakeDivision(network, spec, 2);
-    other.replica(
+  void proposalOfAbandonedLeaderIsResolvedByAnotherReplica() throws Exception {
+    FakeDivision follower = new FakeDivision(network, spec, 2);
+    follower.createReplica(
         directory.resolve("2"),
-        FakeDivision.proxy(this::ofState, ReplicatedState.class),
+        FakeDivision.proxy(this::handleStateCall, ReplicatedState.class),
         (_, reason, _) -> failures.add(reason));
-    isElected(1);
-    CompletableFuture<RoundOutcome> outcome = replica.submit(1, ByteBuffer.allocate(1));
-    engine.onSubmit =
+    becomeLeader(1);
+    CompletableFuture<ProposalOutcome> outcomeWithoutIndex =
+        replica.submit(1, ByteBuffer.allocate(1));
+    ratis.onSubmit =
         request -> {
           try {
             replica.preAppendTransaction(transaction((Proposal) request.getMessage()));
@@ -197,48 +198,48 @@ class GroupReplicaTest {
           }
           return new CompletableFuture<>();
         };
-    CompletableFuture<RoundOutcome> placed = replica.submit(1, ByteBuffer.allocate(1));
+    CompletableFuture<ProposalOutcome> outcomeWithIndex = replica.submit(1, ByteBuffer.allocate(1));
 
     replica.abandon();
-    assertThat(outcome)
+    assertThat(outcomeWithoutIndex)
         .succeedsWithin(Duration.ofSeconds(20))
-        .isInstanceOf(RoundOutcome.NotAppended.class);
-    assertThat(placed).isNotDone();
-    other.apply(0).get();
+        .isInstanceOf(ProposalOutcome.NotAppended.class);
+    assertThat(outcomeWithIndex).isNotDone();
+    follower.apply(0).get();
 
-    assertThat(placed)
+    assertThat(outcomeWithIndex)
         .succeedsWithin(Duration.ofSeconds(20))
-        .isInstanceOf(RoundOutcome.Applied.class);
+        .isInstanceOf(ProposalOutcome.Applied.class);
     assertThat(network.group(1).leadership()).isEmpty();
   }
 
-  /** Its broker ends just when the group has elected it. */
+  /** Simulates a broker that stops just as its replica wins an election. */
   @Test
-  void aReplicaThatWasDisownedIsNoLeaderEvenIfItsElectionEndsAfterwards() {
-    isElected(1);
+  void abandonedReplicaDoesNotBecomeLeader() {
+    becomeLeader(1);
     assertThat(network.group(1).leadership()).contains(new Leadership(1, 1));
 
     replica.abandon();
-    isElected(2);
+    becomeLeader(2);
 
     assertThat(network.group(1).leadership()).isEmpty();
   }
 
   @Test
-  void aLeaderCountsWhatItHasCommittedAndWhatAnyFollowerMatches() {
-    engine.committed = 7;
-    engine.matching = new long[] {3, 9};
-    assertThat(replica.countedUpTo()).isEqualTo(9);
+  void leaderReportsMaximumOfCommitIndexAndFollowerMatchIndexes() {
+    ratis.commitIndex = 7;
+    ratis.followerMatchIndexes = new long[] {3, 9};
+    assertThat(replica.maxCommittableIndex()).isEqualTo(9);
 
-    engine.matching = new long[] {3, 5};
-    assertThat(replica.countedUpTo()).isEqualTo(7);
+    ratis.followerMatchIndexes = new long[] {3, 5};
+    assertThat(replica.maxCommittableIndex()).isEqualTo(7);
 
-    engine.leads = false;
-    assertThat(replica.countedUpTo()).isEqualTo(Long.MAX_VALUE);
+    ratis.isLeader = false;
+    assertThat(replica.maxCommittableIndex()).isEqualTo(Long.MAX_VALUE);
   }
 
   @Test
-  void anUnannouncedCloseFailsTheBroker() throws Exception {
+  void unexpectedCloseFailsBroker() throws Exception {
     replica.close();
     assertThat(failures).containsExactly("replica of group 1 closed itself");
 

@@ -8,80 +8,80 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 
 class LeadershipConfirmationTest {
-  private static final Duration LONG = Duration.ofSeconds(20);
-  private static final Duration SHORT = Duration.ofMillis(50);
+  private static final Duration LONG_TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration SHORT_TIMEOUT = Duration.ofMillis(50);
 
-  private final LeadershipConfirmation proof = new LeadershipConfirmation(3);
+  private final LeadershipConfirmation confirmation = new LeadershipConfirmation(3);
 
   @Test
-  void aLeaderAloneNeedsNoAnswer() throws InterruptedException {
-    assertThat(new LeadershipConfirmation(1).await(1, SHORT)).isTrue();
+  void singleMemberGroupNeedsNoResponse() throws InterruptedException {
+    assertThat(new LeadershipConfirmation(1).await(1, SHORT_TIMEOUT)).isTrue();
   }
 
   @Test
-  void anAnswerToAnEarlierRequestProvesNothing() throws InterruptedException {
-    proof.answered("b", 5, System.nanoTime());
+  void responseToEarlierRequestDoesNotConfirmLeadership() throws InterruptedException {
+    confirmation.recordResponse("b", 5, System.nanoTime());
 
-    assertThat(proof.await(5, SHORT)).isFalse();
+    assertThat(confirmation.await(5, SHORT_TIMEOUT)).isFalse();
   }
 
   @Test
-  void oneOfTwoFollowersIsEnough() throws InterruptedException {
-    proof.add(() -> proof.answered("b", 5, System.nanoTime()));
+  void threeMemberGroupNeedsOneFollowerResponse() throws InterruptedException {
+    confirmation.addHeartbeatTrigger(() -> confirmation.recordResponse("b", 5, System.nanoTime()));
 
-    assertThat(proof.await(5, LONG)).isTrue();
+    assertThat(confirmation.await(5, LONG_TIMEOUT)).isTrue();
   }
 
   @Test
-  void ofFiveMembersTwoOthersMustAnswer() throws InterruptedException {
-    LeadershipConfirmation ofFive = new LeadershipConfirmation(5);
-    ofFive.add(() -> ofFive.answered("b", 5, System.nanoTime()));
-    assertThat(ofFive.await(5, SHORT)).isFalse();
+  void fiveMemberGroupNeedsTwoFollowerResponses() throws InterruptedException {
+    LeadershipConfirmation fiveMembers = new LeadershipConfirmation(5);
+    fiveMembers.addHeartbeatTrigger(() -> fiveMembers.recordResponse("b", 5, System.nanoTime()));
+    assertThat(fiveMembers.await(5, SHORT_TIMEOUT)).isFalse();
 
-    ofFive.add(() -> ofFive.answered("c", 5, System.nanoTime()));
+    fiveMembers.addHeartbeatTrigger(() -> fiveMembers.recordResponse("c", 5, System.nanoTime()));
 
-    assertThat(ofFive.await(5, LONG)).isTrue();
+    assertThat(fiveMembers.await(5, LONG_TIMEOUT)).isTrue();
   }
 
   @Test
-  void answersOfAnotherTermDoNotCount() throws InterruptedException {
-    proof.add(() -> proof.answered("b", 4, System.nanoTime()));
-    assertThat(proof.await(5, SHORT)).isFalse();
+  void ignoresResponsesFromOtherTerms() throws InterruptedException {
+    confirmation.addHeartbeatTrigger(() -> confirmation.recordResponse("b", 4, System.nanoTime()));
+    assertThat(confirmation.await(5, SHORT_TIMEOUT)).isFalse();
 
-    proof.add(() -> proof.answered("b", 6, System.nanoTime()));
+    confirmation.addHeartbeatTrigger(() -> confirmation.recordResponse("b", 6, System.nanoTime()));
 
-    assertThat(proof.await(5, SHORT)).isFalse();
+    assertThat(confirmation.await(5, SHORT_TIMEOUT)).isFalse();
   }
 
   @Test
-  void anAnswerWakesWhoeverWaits() throws Exception {
-    CountDownLatch asked = new CountDownLatch(1);
-    proof.add(asked::countDown);
-    CompletableFuture<Boolean> proven = new CompletableFuture<>();
-    Thread waiting =
+  void responseWakesWaitingThread() throws Exception {
+    CountDownLatch heartbeatRequested = new CountDownLatch(1);
+    confirmation.addHeartbeatTrigger(heartbeatRequested::countDown);
+    CompletableFuture<Boolean> confirmed = new CompletableFuture<>();
+    Thread waiter =
         Thread.ofVirtual()
             .start(
                 () -> {
                   try {
-                    proven.complete(proof.await(5, LONG));
+                    confirmed.complete(confirmation.await(5, LONG_TIMEOUT));
                   } catch (InterruptedException e) {
-                    proven.completeExceptionally(e);
+                    confirmed.completeExceptionally(e);
                   }
                 });
-    asked.await();
+    heartbeatRequested.await();
 
-    proof.answered("c", 5, System.nanoTime());
+    confirmation.recordResponse("c", 5, System.nanoTime());
 
-    assertThat(proven.get()).isTrue();
-    waiting.join();
+    assertThat(confirmed.get()).isTrue();
+    waiter.join();
   }
 
   @Test
-  void anAppenderThatHasEndedIsNotAsked() throws InterruptedException {
-    Runnable asker = () -> proof.answered("b", 5, System.nanoTime());
-    proof.add(asker);
-    proof.remove(asker);
+  void removedAppenderIsNotTriggered() throws InterruptedException {
+    Runnable heartbeatTrigger = () -> confirmation.recordResponse("b", 5, System.nanoTime());
+    confirmation.addHeartbeatTrigger(heartbeatTrigger);
+    confirmation.removeHeartbeatTrigger(heartbeatTrigger);
 
-    assertThat(proof.await(5, SHORT)).isFalse();
+    assertThat(confirmation.await(5, SHORT_TIMEOUT)).isFalse();
   }
 }

@@ -3,7 +3,7 @@ package io.ottla.replication.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.api.Proposal;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -11,82 +11,82 @@ import org.junit.jupiter.api.Test;
 class PendingProposalsTest {
   private static final ByteBuffer RESULT = ByteBuffer.wrap(new byte[] {7});
 
-  private final PendingProposals rounds = new PendingProposals();
+  private final PendingProposals pendingProposals = new PendingProposals();
 
-  /** One of that leader's term at that index, whose leader is gone. */
-  private Proposal orphan(long term, long index) {
-    Proposal round = new Proposal(term, ByteBuffer.allocate(1));
-    assertThat(round.place(index)).isTrue();
-    rounds.add(index, round);
-    round.failed("its leader is gone");
-    return round;
+  /** Adds a proposal that was assigned an index before its leader failed. */
+  private Proposal addOrphanedProposal(long term, long index) {
+    Proposal proposal = new Proposal(term, ByteBuffer.allocate(1));
+    assertThat(proposal.tryAssignIndex(index)).isTrue();
+    pendingProposals.add(index, proposal);
+    proposal.fail("leader failed");
+    return proposal;
   }
 
-  private static RoundOutcome outcome(Proposal round) throws Exception {
-    return round.outcome().get(20, TimeUnit.SECONDS);
-  }
-
-  @Test
-  void theEntryAtItsPlaceIsItself() throws Exception {
-    Proposal round = orphan(3, 10);
-
-    rounds.committed(3, 10, RESULT);
-
-    assertThat(outcome(round)).isEqualTo(new RoundOutcome.Applied(10, RESULT));
+  private static ProposalOutcome awaitOutcome(Proposal proposal) throws Exception {
+    return proposal.outcome().get(20, TimeUnit.SECONDS);
   }
 
   @Test
-  void aLaterTermAtItsIndexOrBeforeItMeansThatItIsNowhere() throws Exception {
-    Proposal there = orphan(3, 10);
-    Proposal behind = orphan(3, 12);
+  void commitWithSameTermAndIndexResolvesAsApplied() throws Exception {
+    Proposal proposal = addOrphanedProposal(3, 10);
 
-    rounds.committed(4, 10, null);
+    pendingProposals.onCommitted(3, 10, RESULT);
 
-    assertThat(outcome(there)).isInstanceOf(RoundOutcome.NotAppended.class);
-    assertThat(outcome(behind)).isInstanceOf(RoundOutcome.NotAppended.class);
+    assertThat(awaitOutcome(proposal)).isEqualTo(new ProposalOutcome.Applied(10, RESULT));
   }
 
   @Test
-  void whatProvesNothingLeavesItOpen() {
-    Proposal round = orphan(3, 10);
+  void commitOfLaterTermAtOrBeforeIndexResolvesAsNotAppended() throws Exception {
+    Proposal atSameIndex = addOrphanedProposal(3, 10);
+    Proposal atLaterIndex = addOrphanedProposal(3, 12);
 
-    rounds.committed(2, 10, RESULT); // an older entry that a replica applies late
-    rounds.committed(3, 9, RESULT);
-    rounds.committed(3, 11, RESULT);
-    rounds.committed(4, 11, null); // its own place was applied before, by another replica
+    pendingProposals.onCommitted(4, 10, null);
 
-    assertThat(round.outcome()).isNotDone();
+    assertThat(awaitOutcome(atSameIndex)).isInstanceOf(ProposalOutcome.NotAppended.class);
+    assertThat(awaitOutcome(atLaterIndex)).isInstanceOf(ProposalOutcome.NotAppended.class);
   }
 
   @Test
-  void itsLeadersAnswerComesFirstWhileThereIsALeader() throws Exception {
-    Proposal round = new Proposal(3, ByteBuffer.allocate(1));
-    assertThat(round.place(10)).isTrue();
-    rounds.add(10, round);
+  void inconclusiveCommitsLeaveProposalPending() {
+    Proposal proposal = addOrphanedProposal(3, 10);
 
-    rounds.committed(3, 10, RESULT);
-    assertThat(round.outcome()).isNotDone();
+    pendingProposals.onCommitted(2, 10, RESULT); // An entry of an earlier term, applied late.
+    pendingProposals.onCommitted(3, 9, RESULT);
+    pendingProposals.onCommitted(3, 11, RESULT);
+    pendingProposals.onCommitted(4, 11, null); // Another replica has already applied index 10.
 
-    round.failed("its leader is gone");
-    assertThat(outcome(round)).isEqualTo(new RoundOutcome.Applied(10, RESULT));
+    assertThat(proposal.outcome()).isNotDone();
   }
 
   @Test
-  void withoutAPlaceItIsNotAppendedAndNeverGetsOne() throws Exception {
-    Proposal round = new Proposal(3, ByteBuffer.allocate(1));
+  void outcomeFromOtherReplicaIsUsedOnlyAfterLeaderFails() throws Exception {
+    Proposal proposal = new Proposal(3, ByteBuffer.allocate(1));
+    assertThat(proposal.tryAssignIndex(10)).isTrue();
+    pendingProposals.add(10, proposal);
 
-    round.failed("its leader is gone");
+    pendingProposals.onCommitted(3, 10, RESULT);
+    assertThat(proposal.outcome()).isNotDone();
 
-    assertThat(outcome(round)).isInstanceOf(RoundOutcome.NotAppended.class);
-    assertThat(round.place(10)).isFalse();
+    proposal.fail("leader failed");
+    assertThat(awaitOutcome(proposal)).isEqualTo(new ProposalOutcome.Applied(10, RESULT));
   }
 
   @Test
-  void whenNobodyIsLeftWhoCouldTellItIsUnknownAtOnce() throws Exception {
-    Proposal round = orphan(3, 10);
+  void proposalThatFailsBeforeIndexAssignmentIsNeverAppended() throws Exception {
+    Proposal proposal = new Proposal(3, ByteBuffer.allocate(1));
 
-    rounds.abandon("its leader is gone");
+    proposal.fail("leader failed");
 
-    assertThat(outcome(round)).isInstanceOf(RoundOutcome.Unknown.class);
+    assertThat(awaitOutcome(proposal)).isInstanceOf(ProposalOutcome.NotAppended.class);
+    assertThat(proposal.tryAssignIndex(10)).isFalse();
+  }
+
+  @Test
+  void abandonResolvesPendingProposalsAsUnknown() throws Exception {
+    Proposal proposal = addOrphanedProposal(3, 10);
+
+    pendingProposals.abandon("leader failed");
+
+    assertThat(awaitOutcome(proposal)).isInstanceOf(ProposalOutcome.Unknown.class);
   }
 }

@@ -112,7 +112,7 @@ class InterNodeProtocolTest {
     assertThat(RpcCodec.decodeRequest(request.getClass(), encoded.duplicate())).isEqualTo(request);
     golden.add(
         typeId,
-        "> " + text(encoded) + "\n< " + roundTrip(request, JsonSamples.sample(responseType)));
+        "> " + textFrame(encoded) + "\n< " + roundTrip(request, JsonSamples.sample(responseType)));
   }
 
   private void addCasesAndConstants() throws IOException, ReflectiveOperationException {
@@ -141,15 +141,18 @@ class InterNodeProtocolTest {
     if (!(response instanceof GroupTable)) { // It has no equals().
       assertThat(decoded).isEqualTo(response);
     }
-    return text(ByteBuffer.wrap(encoded).position(1));
+    return textFrame(ByteBuffer.wrap(encoded).position(1));
   }
 
   /** Returns the JSON and buffers of a value. {@link RpcCodecTest} pins the headers. */
-  private static String text(ByteBuffer value) {
+  private static String textFrame(ByteBuffer value) {
     StringBuilder text = new StringBuilder();
     for (int i = value.position() + Integer.BYTES; i < value.limit(); i++) {
-      byte next = value.get(i);
-      text.append(next >= ' ' ? Character.toString(next) : "\\x%02x".formatted(next));
+      byte restartedService = value.get(i);
+      text.append(
+          restartedService >= ' '
+              ? Character.toString(restartedService)
+              : "\\x%02x".formatted(restartedService));
     }
     return text.toString();
   }

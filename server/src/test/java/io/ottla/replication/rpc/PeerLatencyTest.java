@@ -6,47 +6,47 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 class PeerLatencyTest {
-  private static final long SECOND = Duration.ofSeconds(1).toNanos();
+  private static final long SECOND_NANOS = Duration.ofSeconds(1).toNanos();
 
-  private final PeerLatency ofOne = new PeerLatency(1);
-  private final PeerLatency ofThree = new PeerLatency(3);
+  private final PeerLatency windowOfOne = new PeerLatency(1);
+  private final PeerLatency windowOfThree = new PeerLatency(3);
 
-  private void answered(long begunNanos, long nowNanos) {
-    ofOne.answered(begunNanos, nowNanos);
-    ofThree.answered(begunNanos, nowNanos);
+  private void recordResponse(long startNanos, long nowNanos) {
+    windowOfOne.recordResponse(startNanos, nowNanos);
+    windowOfThree.recordResponse(startNanos, nowNanos);
   }
 
   @Test
-  void requestsThatWaitedForOnePauseAreOneSlowAnswer() {
+  void requestsDelayedBySamePauseCountAsOneSlowResponse() {
     for (int i = 0; i < 6; i++) {
-      answered(i * SECOND, 8 * SECOND + i);
+      recordResponse(i * SECOND_NANOS, 8 * SECOND_NANOS + i);
     }
 
-    assertThat(ofOne.at(9 * SECOND)).hasSeconds(8);
-    assertThat(ofThree.at(9 * SECOND)).isZero();
+    assertThat(windowOfOne.estimate(9 * SECOND_NANOS)).hasSeconds(8);
+    assertThat(windowOfThree.estimate(9 * SECOND_NANOS)).isZero();
   }
 
   @Test
-  void pausesWithQuickAnswersBetweenThemAreNoRow() {
-    for (long begun = 0; begun < 15 * SECOND; begun += 3 * SECOND) {
-      answered(begun, begun + 2 * SECOND);
-      answered(begun + 2 * SECOND, begun + 2 * SECOND + 1_000);
+  void fastResponseResetsConsecutiveSlowResponses() {
+    for (long startNanos = 0; startNanos < 15 * SECOND_NANOS; startNanos += 3 * SECOND_NANOS) {
+      recordResponse(startNanos, startNanos + 2 * SECOND_NANOS);
+      recordResponse(startNanos + 2 * SECOND_NANOS, startNanos + 2 * SECOND_NANOS + 1_000);
     }
 
-    assertThat(ofOne.at(15 * SECOND)).hasSeconds(2);
-    assertThat(ofThree.at(15 * SECOND)).isZero();
+    assertThat(windowOfOne.estimate(15 * SECOND_NANOS)).hasSeconds(2);
+    assertThat(windowOfThree.estimate(15 * SECOND_NANOS)).isZero();
   }
 
   @Test
-  void aRowCountsWithItsQuickestAnswerForTwentySeconds() {
-    answered(0, 4 * SECOND);
-    answered(4 * SECOND, 6 * SECOND);
-    answered(6 * SECOND, 9 * SECOND);
-    answered(9 * SECOND, 10 * SECOND);
-    answered(10 * SECOND, 10 * SECOND + 1_000);
+  void reportsFastestOfConsecutiveSlowResponsesForTwentySeconds() {
+    recordResponse(0, 4 * SECOND_NANOS);
+    recordResponse(4 * SECOND_NANOS, 6 * SECOND_NANOS);
+    recordResponse(6 * SECOND_NANOS, 9 * SECOND_NANOS);
+    recordResponse(9 * SECOND_NANOS, 10 * SECOND_NANOS);
+    recordResponse(10 * SECOND_NANOS, 10 * SECOND_NANOS + 1_000);
 
-    assertThat(ofThree.at(28 * SECOND)).hasSeconds(2);
-    assertThat(ofThree.at(29 * SECOND)).hasSeconds(1);
-    assertThat(ofThree.at(30 * SECOND)).isZero();
+    assertThat(windowOfThree.estimate(28 * SECOND_NANOS)).hasSeconds(2);
+    assertThat(windowOfThree.estimate(29 * SECOND_NANOS)).hasSeconds(1);
+    assertThat(windowOfThree.estimate(30 * SECOND_NANOS)).isZero();
   }
 }

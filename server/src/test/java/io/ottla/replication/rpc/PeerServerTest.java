@@ -29,41 +29,44 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Both ends are in this JVM, without TLS. */
-@Isolated("a process that another test starts holds all sockets of this one for a moment")
+/** Tests the peer RPC server and client in one JVM, without TLS. */
+@Isolated("a process forked by another test briefly inherits all sockets of this JVM")
 class PeerServerTest {
-  private static final Duration LONG = Duration.ofSeconds(20);
-  private static final Duration SHORT = Duration.ofMillis(200);
-  private static final int MOST_BYTES = 100_000;
+  private static final Duration LONG_TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration SHORT_TIMEOUT = Duration.ofMillis(200);
+  private static final int MAX_REQUEST_BYTES = 100_000;
 
-  private final AtomicInteger answered = new AtomicInteger();
-  private final AtomicInteger ended = new AtomicInteger();
-  private final CountDownLatch goesOn = new CountDownLatch(1);
+  private final AtomicInteger requestCount = new AtomicInteger();
+  private final AtomicInteger closedConnections = new AtomicInteger();
+  private final CountDownLatch resume = new CountDownLatch(1);
   private PeerServer server;
 
-  /** Answers with the request's body; a body that begins with '!' is refused, '?' hangs. */
-  private final class Echo implements PeerService {
-    private final Queue<String> asked = new ConcurrentLinkedQueue<>();
+  /**
+   * Echoes the request body. Rejects a body that starts with '!', and blocks on one that starts
+   * with '?'.
+   */
+  private final class EchoService implements PeerService {
+    private final Queue<String> requests = new ConcurrentLinkedQueue<>();
 
     @Override
-    public int longestRequestBytes() {
-      return MOST_BYTES;
+    public int maxRequestBytes() {
+      return MAX_REQUEST_BYTES;
     }
 
     @Override
-    public Answers connected() {
-      return new Answers() {
+    public ConnectionHandler newHandler() {
+      return new ConnectionHandler() {
         @Override
-        public Frame answer(Frame request) throws IOException {
-          answered.incrementAndGet();
+        public Frame handle(Frame request) throws IOException {
+          requestCount.incrementAndGet();
           String text = request.text();
-          asked.add(text);
+          requests.add(text);
           if (text.startsWith("!")) {
             throw new IOException("no: " + text);
           }
           if (text.startsWith("?")) {
             try {
-              goesOn.await();
+              resume.await();
             } catch (InterruptedException e) {
               throw new IOException(e);
             }
@@ -73,51 +76,51 @@ class PeerServerTest {
 
         @Override
         public void close() {
-          ended.incrementAndGet();
+          closedConnections.incrementAndGet();
         }
       };
     }
   }
 
   @BeforeEach
-  void listens() throws Exception {
+  void startServer() throws Exception {
     server =
         PeerServer.start(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), Optional.empty());
-    server.serve("echo", new Echo());
+    server.register("echo", new EchoService());
   }
 
   @AfterEach
-  void ends() throws Exception {
-    goesOn.countDown();
+  void stopServer() throws Exception {
+    resume.countDown();
     server.close();
   }
 
   private PeerConnection connect(String service) throws IOException {
-    return PeerConnection.open(server.address(), Optional.empty(), service, LONG);
+    return PeerConnection.open(server.address(), Optional.empty(), service, LONG_TIMEOUT);
   }
 
-  private static Frame text(String text) {
+  private static Frame textFrame(String text) {
     return Frame.of(7, text.getBytes(UTF_8));
   }
 
   @Test
-  void eachCallGetsItsOwnAnswer() throws Exception {
+  void eachCallReceivesMatchingResponse() throws Exception {
     try (PeerConnection connection = connect("echo")) {
       for (int i = 0; i < 100; i++) {
-        String sent = "x".repeat(i * 17) + i;
+        String payload = "x".repeat(i * 17) + i;
 
-        assertThat(connection.call(text(sent), LONG).text()).isEqualTo(sent);
+        assertThat(connection.call(textFrame(payload), LONG_TIMEOUT).text()).isEqualTo(payload);
       }
     }
-    Awaitility.await().until(() -> ended.get() == 1);
+    Awaitility.await().until(() -> closedConnections.get() == 1);
   }
 
   @Test
-  void theBytesOfCallsAndAnswersAreCounted() throws Exception {
+  void countsRequestAndResponseBytes() throws Exception {
     try (PeerConnection connection = connect("echo")) {
-      connection.call(text("12345"), LONG);
-      assertThatThrownBy(() -> connection.call(text("!"), LONG)).hasMessage("no: !");
+      connection.call(textFrame("12345"), LONG_TIMEOUT);
+      assertThatThrownBy(() -> connection.call(textFrame("!"), LONG_TIMEOUT)).hasMessage("no: !");
     }
 
     assertThat(server.receivedBytes()).isEqualTo(6);
@@ -125,23 +128,23 @@ class PeerServerTest {
   }
 
   @Test
-  void aRefusalTellsTheReasonAndTheConnectionGoesOn() throws Exception {
+  void rejectedCallReportsReasonAndKeepsConnectionOpen() throws Exception {
     try (PeerConnection connection = connect("echo")) {
-      assertThatThrownBy(() -> connection.call(text("!this"), LONG))
-          .isInstanceOf(CallRefusedException.class)
+      assertThatThrownBy(() -> connection.call(textFrame("!this"), LONG_TIMEOUT))
+          .isInstanceOf(CallRejectedException.class)
           .hasMessage("no: !this");
 
-      assertThat(connection.call(text("that"), LONG).text()).isEqualTo("that");
+      assertThat(connection.call(textFrame("that"), LONG_TIMEOUT).text()).isEqualTo("that");
     }
   }
 
   @Test
-  void aServiceMaySpeakAProtocolOfItsOwn() throws Exception {
-    server.serveSockets(
+  void serviceCanUseCustomProtocolOnRawSocket() throws Exception {
+    server.registerSocketService(
         "upper",
         socket -> {
-          String asked = new String(socket.getInputStream().readNBytes(3), UTF_8);
-          socket.getOutputStream().write(asked.toUpperCase(Locale.ROOT).getBytes(UTF_8));
+          String request = new String(socket.getInputStream().readNBytes(3), UTF_8);
+          socket.getOutputStream().write(request.toUpperCase(Locale.ROOT).getBytes(UTF_8));
         });
 
     try (PeerConnection connection = connect("upper")) {
@@ -153,20 +156,20 @@ class PeerServerTest {
   }
 
   @Test
-  void aServiceThatHasEndedServesNobody() throws Exception {
+  void removedServiceRejectsExistingAndNewConnections() throws Exception {
     try (PeerConnection connection = connect("echo")) {
-      connection.call(text("before"), LONG);
+      connection.call(textFrame("before"), LONG_TIMEOUT);
 
-      server.end("echo");
+      server.unregisterAndDisconnect("echo");
 
-      assertThatThrownBy(() -> connection.call(text("after"), LONG))
+      assertThatThrownBy(() -> connection.call(textFrame("after"), LONG_TIMEOUT))
           .isInstanceOf(IOException.class);
       assertThatThrownBy(() -> connect("echo")).hasMessage("there is no echo here");
     }
   }
 
   @Test
-  void thePortIsFreeOnceTheServerIsClosed() throws Exception {
+  void closeReleasesPort() throws Exception {
     InetSocketAddress address =
         new InetSocketAddress(InetAddress.getLoopbackAddress(), FreePorts.find(1).getFirst());
     for (int i = 0; i <= 200; i++) {
@@ -174,95 +177,105 @@ class PeerServerTest {
       server.close();
 
       server = PeerServer.start(address, Optional.empty());
-      server.serve("echo", new Echo());
+      server.register("echo", new EchoService());
     }
   }
 
   @Test
-  void aServiceThatIsNotHereIsNamed() {
+  void errorNamesUnknownService() {
     assertThatThrownBy(() -> connect("other")).hasMessage("there is no other here");
   }
 
   @Test
-  void aCallWithoutAnAnswerEndsInTimeAndIsNeverRepeated() throws Exception {
+  void callWithoutResponseTimesOutAndIsNotRetried() throws Exception {
     PeerClient client = new PeerClient(server::address, Optional.empty(), "echo");
 
-    assertThatThrownBy(() -> client.call(text("?"), SHORT))
+    assertThatThrownBy(() -> client.call(textFrame("?"), SHORT_TIMEOUT))
         .isInstanceOf(SocketTimeoutException.class);
 
-    assertThat(answered).hasValue(1);
-    assertThat(client.call(text("next"), LONG).text()).isEqualTo("next");
+    assertThat(requestCount).hasValue(1);
+    assertThat(client.call(textFrame("next"), LONG_TIMEOUT).text()).isEqualTo("next");
     client.close();
   }
 
-  /** Its buffers fill, so that the caller hangs in its write and not in its read. */
+  /** The socket buffers fill up, so the client blocks while writing rather than while reading. */
   @Test
-  void aCallToANodeThatReadsNothingEndsInTime() throws Exception {
-    AtomicReference<Socket> kept = new AtomicReference<>(); // else it is closed as garbage
-    try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+  void callTimesOutIfPeerStopsReading() throws Exception {
+    // Keep the socket reachable, or garbage collection would close it.
+    AtomicReference<Socket> acceptedSocket = new AtomicReference<>();
+    try (ServerSocket stalledServer = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       Thread.ofVirtual()
           .start(
               () -> {
                 try {
-                  Socket accepted = silent.accept();
-                  kept.set(accepted);
-                  Frame.read(new DataInputStream(accepted.getInputStream()), Hello.LIMIT_BYTES);
-                  Hello.answer(Hello.NEWEST).write(accepted.getOutputStream());
+                  Socket accepted = stalledServer.accept();
+                  acceptedSocket.set(accepted);
+                  Frame.read(new DataInputStream(accepted.getInputStream()), Hello.MAX_BODY_BYTES);
+                  Hello.response(Hello.MAX_VERSION).write(accepted.getOutputStream());
                 } catch (IOException e) {
                   throw new AssertionError(e);
                 }
               });
       try (PeerConnection connection =
           PeerConnection.open(
-              (InetSocketAddress) silent.getLocalSocketAddress(), Optional.empty(), "s", LONG)) {
+              (InetSocketAddress) stalledServer.getLocalSocketAddress(),
+              Optional.empty(),
+              "s",
+              LONG_TIMEOUT)) {
 
-        assertThatThrownBy(() -> connection.call(Frame.allocate(7, 64 * 1024 * 1024), SHORT))
+        assertThatThrownBy(
+                () -> connection.call(Frame.allocate(7, 64 * 1024 * 1024), SHORT_TIMEOUT))
             .isInstanceOf(SocketTimeoutException.class);
         assertThat(connection.isOpen()).isFalse();
-        kept.get().close();
+        acceptedSocket.get().close();
       }
     }
   }
 
   @Test
-  void aRequestThatIsTooLongIsNotRead() throws Exception {
+  void rejectsOversizedRequest() throws Exception {
     try (PeerConnection connection = connect("echo")) {
-      assertThat(connection.call(Frame.allocate(7, MOST_BYTES), LONG).body().remaining())
-          .isEqualTo(MOST_BYTES);
+      assertThat(
+              connection
+                  .call(Frame.allocate(7, MAX_REQUEST_BYTES), LONG_TIMEOUT)
+                  .body()
+                  .remaining())
+          .isEqualTo(MAX_REQUEST_BYTES);
 
-      assertThatThrownBy(() -> connection.call(Frame.allocate(7, MOST_BYTES + 1), LONG))
+      assertThatThrownBy(
+              () -> connection.call(Frame.allocate(7, MAX_REQUEST_BYTES + 1), LONG_TIMEOUT))
           .isInstanceOf(IOException.class);
     }
-    assertThat(answered).hasValue(1);
+    assertThat(requestCount).hasValue(1);
   }
 
   @Test
-  void aNodeThatSpeaksOnlyLaterProtocolsIsToldSo() throws Exception {
+  void rejectsPeerThatSupportsOnlyNewerProtocolVersions() throws Exception {
     try (Socket socket = new Socket(server.address().getAddress(), server.address().getPort())) {
-      new Hello(Hello.NEWEST + 1, Hello.NEWEST + 2, "echo")
+      new Hello(Hello.MAX_VERSION + 1, Hello.MAX_VERSION + 2, "echo")
           .toFrame()
           .write(socket.getOutputStream());
 
-      Frame answer = Frame.read(new DataInputStream(socket.getInputStream()), 1_000);
+      Frame response = Frame.read(new DataInputStream(socket.getInputStream()), 1_000);
 
-      assertThat(answer.kind()).isEqualTo(Frame.REFUSAL);
-      assertThat(answer.text()).contains("upgrade the older one");
+      assertThat(response.kind()).isEqualTo(Frame.ERROR_KIND);
+      assertThat(response.text()).contains("upgrade the older one");
     }
-    assertThat(new Hello(1, 9, "").common()).isEqualTo(Hello.NEWEST);
+    assertThat(new Hello(1, 9, "").negotiateVersion()).isEqualTo(Hello.MAX_VERSION);
   }
 
-  /** Right frames with a few other bytes in them, and noise. */
+  /** Sends random bytes, with or without a valid handshake and a plausible length prefix. */
   @Test
-  void whateverArrivesNothingDamagedReachesTheService() throws Exception {
+  void malformedFramesNeverReachService() throws Exception {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     Random random = new Random(seed);
     for (int i = 0; i < 300; i++) {
       byte[] bytes = new byte[random.nextInt(60)];
       random.nextBytes(bytes);
-      boolean greeted = random.nextBoolean();
+      boolean sendHello = random.nextBoolean();
       try (Socket socket = new Socket(server.address().getAddress(), server.address().getPort())) {
-        if (greeted) {
-          Hello.to("echo").toFrame().write(socket.getOutputStream());
+        if (sendHello) {
+          Hello.forService("echo").toFrame().write(socket.getOutputStream());
         }
         if (random.nextBoolean()) {
           ByteBuffer.wrap(bytes).putInt(0, random.nextInt(40));
@@ -271,32 +284,34 @@ class PeerServerTest {
         socket.shutdownOutput();
         socket.getInputStream().readAllBytes();
       } catch (IOException | IndexOutOfBoundsException e) {
-        // The server may close before all bytes are written.
+        // The server may close the connection before all bytes are written.
       }
-      assertThat(answered).as("seed=%d i=%d", seed, i).hasValue(0);
+      assertThat(requestCount).as("seed=%d i=%d", seed, i).hasValue(0);
     }
     try (PeerConnection connection = connect("echo")) {
-      assertThatCode(() -> connection.call(text("still here"), LONG)).doesNotThrowAnyException();
+      assertThatCode(() -> connection.call(textFrame("still here"), LONG_TIMEOUT))
+          .doesNotThrowAnyException();
     }
   }
 
   @Test
-  void connectionsThatAreKeptSurviveNeitherAnEndNorAFailure() throws Exception {
+  void pooledConnectionsAreDiscardedOnFailureAndOnClose() throws Exception {
     PeerClient client = new PeerClient(() -> server.address(), Optional.empty(), "echo");
-    client.call(text("one"), LONG);
+    client.call(textFrame("one"), LONG_TIMEOUT);
     server.close();
     server =
         PeerServer.start(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), Optional.empty());
-    Echo next = new Echo();
-    server.serve("echo", next);
+    EchoService restartedService = new EchoService();
+    server.register("echo", restartedService);
 
-    // The kept connection is dead. The call is not repeated, but the next one connects again.
-    assertThatThrownBy(() -> client.call(text("two"), LONG)).isInstanceOf(IOException.class);
-    assertThat(client.call(text("three"), LONG).text()).isEqualTo("three");
-    assertThat(next.asked).containsExactly("three");
+    // The pooled connection is broken. The call is not retried, but the next call reconnects.
+    assertThatThrownBy(() -> client.call(textFrame("two"), LONG_TIMEOUT))
+        .isInstanceOf(IOException.class);
+    assertThat(client.call(textFrame("three"), LONG_TIMEOUT).text()).isEqualTo("three");
+    assertThat(restartedService.requests).containsExactly("three");
 
     client.close();
-    Awaitility.await().until(() -> ended.get() == 2);
+    Awaitility.await().until(() -> closedConnections.get() == 2);
   }
 }

@@ -24,37 +24,39 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Nodes with certificates; the other judge is {@code openssl}. */
+/** Tests mutual TLS between nodes, with {@code openssl} as a reference client. */
 class PeerTlsTest {
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-  /** The certificates are made once, because that takes seconds. */
-  @TempDir static Path made;
+  /** Shared by all tests, because creating certificates takes seconds. */
+  @TempDir static Path certificateDirectory;
 
-  private static PeerFiles client;
-  private static PeerFiles stranger;
+  private static PeerFiles clientFiles;
+  private static PeerFiles untrustedFiles;
 
   @TempDir Path directory;
-  private PeerFiles own;
+  private PeerFiles serverFiles;
   private PeerServer server;
 
   @BeforeAll
-  static void certificates() throws IOException {
-    CertificateAuthority authority = TestCertificates.copyTo(made);
+  static void createCertificates() throws IOException {
+    CertificateAuthority authority = TestCertificates.copyTo(certificateDirectory);
 
     authority.issue("client", List.of("10.0.0.7"));
-    client = files(made, "client", authority);
-    Path elsewhere = made.resolve("elsewhere");
-    CertificateAuthority.open(new SystemDisk(), elsewhere);
-    stranger = files(elsewhere, "ca", authority);
+    clientFiles = peerFiles(certificateDirectory, "client", authority);
+    Path otherCaDirectory = certificateDirectory.resolve("elsewhere");
+    CertificateAuthority.open(new SystemDisk(), otherCaDirectory);
+    untrustedFiles = peerFiles(otherCaDirectory, "ca", authority);
   }
 
-  /** Certificates name the address, so it has no name of its own. */
-  private static InetSocketAddress anyPort() {
+  /**
+   * Returns a loopback address without a host name, so that certificates are matched by IP address.
+   */
+  private static InetSocketAddress ephemeralAddress() {
     return new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0);
   }
 
-  private static PeerFiles files(Path directory, String name, CertificateAuthority authority) {
+  private static PeerFiles peerFiles(Path directory, String name, CertificateAuthority authority) {
     return new PeerFiles(
         directory.resolve(name + ".pem"),
         directory.resolve(name + "-key.pem"),
@@ -62,63 +64,65 @@ class PeerTlsTest {
   }
 
   @BeforeEach
-  void listens() throws Exception {
-    own =
+  void startServer() throws Exception {
+    serverFiles =
         new PeerFiles(
-            Files.copy(made.resolve("server.pem"), directory.resolve("own.pem")),
-            Files.copy(made.resolve("server-key.pem"), directory.resolve("own-key.pem")),
-            client.authorities());
-    server = PeerServer.start(anyPort(), Optional.of(PeerTls.open(own)));
-    server.serve("echo", new Echo());
+            Files.copy(certificateDirectory.resolve("server.pem"), directory.resolve("own.pem")),
+            Files.copy(
+                certificateDirectory.resolve("server-key.pem"), directory.resolve("own-key.pem")),
+            clientFiles.authorities());
+    server = PeerServer.start(ephemeralAddress(), Optional.of(PeerTls.open(serverFiles)));
+    server.register("echo", new EchoService());
   }
 
   @AfterEach
-  void ends() throws Exception {
+  void stopServer() throws Exception {
     server.close();
   }
 
-  private record Echo() implements PeerService {
+  private record EchoService() implements PeerService {
     @Override
-    public int longestRequestBytes() {
+    public int maxRequestBytes() {
       return 100;
     }
 
     @Override
-    public Answers connected() {
+    public ConnectionHandler newHandler() {
       return request -> request;
     }
   }
 
-  private void call(PeerTls as) throws IOException {
+  private void call(PeerTls clientTls) throws IOException {
     try (PeerConnection connection =
-        PeerConnection.open(server.address(), Optional.of(as), "echo", LONG)) {
-      assertThat(connection.call(Frame.of(7, "hello".getBytes(UTF_8)), LONG).text())
+        PeerConnection.open(server.address(), Optional.of(clientTls), "echo", TIMEOUT)) {
+      assertThat(connection.call(Frame.of(7, "hello".getBytes(UTF_8)), TIMEOUT).text())
           .isEqualTo("hello");
     }
   }
 
   @Test
-  void nodesOfOneAuthorityCallEachOtherAndOthersAreKeptOut() throws Exception {
-    call(PeerTls.open(client));
+  void acceptsOnlyPeersSignedByTrustedAuthority() throws Exception {
+    call(PeerTls.open(clientFiles));
 
-    PeerTls other = PeerTls.open(stranger);
-    assertThatThrownBy(() -> call(other)).isInstanceOf(IOException.class);
+    PeerTls untrustedTls = PeerTls.open(untrustedFiles);
+    assertThatThrownBy(() -> call(untrustedTls)).isInstanceOf(IOException.class);
   }
 
   @Test
-  void aNodeWhoseCertificateNamesAnotherAddressIsNotCalled() throws Exception {
-    PeerTls caller = PeerTls.open(client);
-    try (PeerServer impostor = PeerServer.start(anyPort(), Optional.of(caller))) {
+  void rejectsServerCertificateForAnotherAddress() throws Exception {
+    PeerTls clientTls = PeerTls.open(clientFiles);
+    try (PeerServer impostor = PeerServer.start(ephemeralAddress(), Optional.of(clientTls))) {
       assertThatThrownBy(
-              () -> PeerConnection.open(impostor.address(), Optional.of(caller), "echo", LONG))
+              () ->
+                  PeerConnection.open(impostor.address(), Optional.of(clientTls), "echo", TIMEOUT))
           .hasMessageContaining("127.0.0.1");
     }
   }
 
   @Test
-  void onlyTheNewestProtocolAndOnlyWithACertificateIsSpoken() throws Exception {
-    String certificate = client.certificate().toString();
-    String key = client.key().toString();
+  void requiresTls13AndClientCertificate() throws Exception {
+    String certificate = clientFiles.certificate().toString();
+    String key = clientFiles.key().toString();
 
     assertThat(openssl("-tls1_3", "-cert", certificate, "-key", key)).contains("Verification: OK");
     assertThat(openssl("-tls1_2", "-cert", certificate, "-key", key))
@@ -129,35 +133,39 @@ class PeerTlsTest {
   private String openssl(String... options) throws Exception {
     List<String> command = new ArrayList<>(List.of("timeout", "10", "openssl", "s_client"));
     command.addAll(List.of("-connect", "127.0.0.1:" + server.address().getPort()));
-    command.addAll(List.of("-CAfile", client.authorities().toString()));
+    command.addAll(List.of("-CAfile", clientFiles.authorities().toString()));
     command.addAll(List.of(options));
-    Process running = new ProcessBuilder(command).redirectErrorStream(true).start();
-    running.getOutputStream().close();
-    String said = new String(running.getInputStream().readAllBytes(), UTF_8);
-    running.waitFor();
-    return said;
+    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+    process.getOutputStream().close();
+    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+    process.waitFor();
+    return output;
   }
 
-  /** No caller trusts the client's certificate at the server's address. */
+  /**
+   * Detects the reload by installing the client's certificate, which is not valid for the server's
+   * address.
+   */
   @Test
-  void aNewCertificateIsUsedFromTheNextConnectionAndABadOneNever() throws Exception {
-    PeerTls caller = PeerTls.open(client);
-    call(caller);
+  void reloadsCertificateForNewConnectionsAndIgnoresMalformedFile() throws Exception {
+    PeerTls clientTls = PeerTls.open(clientFiles);
+    call(clientTls);
 
-    replace(client.certificate(), client.key());
+    replaceServerCertificate(clientFiles.certificate(), clientFiles.key());
     Awaitility.await()
-        .atMost(LONG)
-        .untilAsserted(() -> assertThatThrownBy(() -> call(caller)).hasMessageContaining("127"));
+        .atMost(TIMEOUT)
+        .untilAsserted(() -> assertThatThrownBy(() -> call(clientTls)).hasMessageContaining("127"));
 
-    replace(made.resolve("server.pem"), made.resolve("server-key.pem"));
-    Awaitility.await().atMost(LONG).ignoreExceptions().untilAsserted(() -> call(caller));
+    replaceServerCertificate(
+        certificateDirectory.resolve("server.pem"), certificateDirectory.resolve("server-key.pem"));
+    Awaitility.await().atMost(TIMEOUT).ignoreExceptions().untilAsserted(() -> call(clientTls));
 
-    Files.writeString(own.certificate(), "half a certif");
-    Awaitility.await().during(Duration.ofMillis(1_500)).untilAsserted(() -> call(caller));
+    Files.writeString(serverFiles.certificate(), "half a certif");
+    Awaitility.await().during(Duration.ofMillis(1_500)).untilAsserted(() -> call(clientTls));
   }
 
-  private void replace(Path certificate, Path key) throws IOException {
-    Files.copy(key, own.key(), StandardCopyOption.REPLACE_EXISTING);
-    Files.copy(certificate, own.certificate(), StandardCopyOption.REPLACE_EXISTING);
+  private void replaceServerCertificate(Path certificate, Path key) throws IOException {
+    Files.copy(key, serverFiles.key(), StandardCopyOption.REPLACE_EXISTING);
+    Files.copy(certificate, serverFiles.certificate(), StandardCopyOption.REPLACE_EXISTING);
   }
 }

@@ -117,7 +117,8 @@ class RpcCodecTest {
 
   @Test
   void protocolVersionTwoIsRejectedInTheHandshake() {
-    assertThatThrownBy(() -> new Hello(2, 2, "node").common()).hasMessageContaining("upgrade");
+    assertThatThrownBy(() -> new Hello(2, 2, "node").negotiateVersion())
+        .hasMessageContaining("upgrade");
   }
 
   private static ByteBuffer message(String header, String json, String buffers) {

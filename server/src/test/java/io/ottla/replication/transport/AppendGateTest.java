@@ -14,11 +14,11 @@ import org.junit.jupiter.api.Test;
 class AppendGateTest {
   private final AppendGate gate = new AppendGate();
 
-  /** The requests that the engine was given, in order. */
-  private final List<String> begun = new CopyOnWriteArrayList<>();
+  /** The requests that passed the gate, in order. */
+  private final List<String> startedRequests = new CopyOnWriteArrayList<>();
 
-  private CompletableFuture<String> request(
-      String name, CompletableFuture<AppendEntriesReplyProto> forced) {
+  private CompletableFuture<String> startRequest(
+      String name, CompletableFuture<AppendEntriesReplyProto> fsync) {
     CompletableFuture<String> outcome = new CompletableFuture<>();
     Thread thread =
         Thread.ofPlatform()
@@ -26,10 +26,10 @@ class AppendGateTest {
             .start(
                 () -> {
                   try {
-                    gate.pass(
+                    gate.execute(
                         () -> {
-                          begun.add(name);
-                          return forced;
+                          startedRequests.add(name);
+                          return fsync;
                         });
                     outcome.complete("acked");
                   } catch (IOException e) {
@@ -40,49 +40,50 @@ class AppendGateTest {
     return outcome;
   }
 
-  private static String soon(CompletableFuture<String> outcome) throws Exception {
+  private static String awaitOutcome(CompletableFuture<String> outcome) throws Exception {
     return outcome.get(10, TimeUnit.SECONDS);
   }
 
   @Test
-  void aRequestBeginsOnceTheOneBeforeIsForcedAndOnlyTheLatestWaits() throws Exception {
-    CompletableFuture<AppendEntriesReplyProto> forced = new CompletableFuture<>();
-    CompletableFuture<AppendEntriesReplyProto> done =
+  void requestWaitsForPreviousFsyncAndSupersedesWaitingRequest() throws Exception {
+    CompletableFuture<AppendEntriesReplyProto> fsync = new CompletableFuture<>();
+    CompletableFuture<AppendEntriesReplyProto> completedFsync =
         CompletableFuture.completedFuture(AppendEntriesReplyProto.getDefaultInstance());
-    var first = request("first", forced);
-    var second = request("second", done);
-    var third = request("third", done);
+    var first = startRequest("first", fsync);
+    var second = startRequest("second", completedFsync);
+    var third = startRequest("third", completedFsync);
 
-    assertThat(soon(second)).contains("a later request took its place");
+    assertThat(awaitOutcome(second)).contains("a later request took its place");
     assertThat(first).isNotDone();
     assertThat(third).isNotDone();
-    assertThat(begun).containsExactly("first");
+    assertThat(startedRequests).containsExactly("first");
 
-    forced.complete(AppendEntriesReplyProto.getDefaultInstance());
-    assertThat(soon(first)).isEqualTo("acked");
-    assertThat(soon(third)).isEqualTo("acked");
-    assertThat(begun).containsExactly("first", "third");
+    fsync.complete(AppendEntriesReplyProto.getDefaultInstance());
+    assertThat(awaitOutcome(first)).isEqualTo("acked");
+    assertThat(awaitOutcome(third)).isEqualTo("acked");
+    assertThat(startedRequests).containsExactly("first", "third");
   }
 
   @Test
-  void aFailureOpensTheGate() throws Exception {
-    var first = request("first", CompletableFuture.failedFuture(new IOException("no disk")));
-    assertThat(soon(first)).isEqualTo("no disk");
+  void failedRequestReleasesGate() throws Exception {
+    var first = startRequest("first", CompletableFuture.failedFuture(new IOException("no disk")));
+    assertThat(awaitOutcome(first)).isEqualTo("no disk");
 
-    var _ = request("second", new CompletableFuture<>());
-    assertThat(begun).containsExactly("first", "second");
+    var _ = startRequest("second", new CompletableFuture<>());
+    assertThat(startedRequests).containsExactly("first", "second");
   }
 
   @Test
-  void nobodyWaitsForAReplicaThatIsClosed() throws Exception {
-    var first = request("first", new CompletableFuture<>());
-    var second = request("second", new CompletableFuture<>());
+  void closeFailsPendingAndNewRequests() throws Exception {
+    var first = startRequest("first", new CompletableFuture<>());
+    var second = startRequest("second", new CompletableFuture<>());
 
     gate.close();
 
-    assertThat(soon(first)).contains("closed");
-    assertThat(soon(second)).contains("takes part no more");
-    assertThat(soon(request("third", new CompletableFuture<>()))).contains("takes part no more");
-    assertThat(begun).containsExactly("first");
+    assertThat(awaitOutcome(first)).contains("closed");
+    assertThat(awaitOutcome(second)).contains("takes part no more");
+    assertThat(awaitOutcome(startRequest("third", new CompletableFuture<>())))
+        .contains("takes part no more");
+    assertThat(startedRequests).containsExactly("first");
   }
 }

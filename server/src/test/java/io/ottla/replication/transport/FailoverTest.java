@@ -8,7 +8,7 @@ import io.ottla.replication.TestCluster;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.api.ReplicationSettings;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -31,13 +31,13 @@ import org.junit.jupiter.api.io.TempDir;
 class FailoverTest {
   @TempDir Path directory;
 
-  private TestCluster cluster(int groups, ReplicationSettings settings) throws Exception {
-    return new TestCluster(directory, 3, groups, settings).startAll();
+  private TestCluster startCluster(int groupCount, ReplicationSettings settings) throws Exception {
+    return new TestCluster(directory, 3, groupCount, settings).startAll();
   }
 
-  /** No election time-out ends while a test runs. */
-  private TestCluster clusterWithoutTimeOuts() throws Exception {
-    TestCluster cluster = cluster(1, TestCluster.patient(Duration.ofSeconds(60)));
+  /** Starts a cluster whose election timeout is too long to expire during a test. */
+  private TestCluster startWithLongElectionTimeout() throws Exception {
+    TestCluster cluster = startCluster(1, TestCluster.withElectionTimeout(Duration.ofSeconds(60)));
     FirstElection.await(1, List.of(cluster.network));
     return cluster;
   }
@@ -47,73 +47,77 @@ class FailoverTest {
   }
 
   @Test
-  void theNextWriteAfterALeaderCrashIsAckedWithinThreeSeconds() throws Exception {
-    try (TestCluster cluster = cluster(1, ReplicationSettings.production())) {
+  void writeIsAckedWithinThreeSecondsOfLeaderCrash() throws Exception {
+    try (TestCluster cluster = startCluster(1, ReplicationSettings.production())) {
       cluster.submitUntilApplied(1, "before");
       int leader = cluster.awaitPreferredLeader(1).brokerId();
-      long crashedAt = System.nanoTime();
-      Thread crash = Thread.startVirtualThread(() -> cluster.crash(leader));
+      long crashNanos = System.nanoTime();
+      Thread crashThread = Thread.startVirtualThread(() -> cluster.crash(leader));
       Awaitility.await()
           .pollInterval(Duration.ofMillis(1))
           .until(() -> cluster.network.broker(leader).isEmpty());
 
       cluster.submitUntilApplied(1, "after");
 
-      long pauseMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - crashedAt);
-      crash.join();
-      assertThat(pauseMs).isLessThan(3_000);
-      cluster.awaitEqual(1);
-      int other = leader == 1 ? 2 : 1;
-      assertThat(cluster.state(other, 1).payloads()).containsExactly("before", "after");
+      long outageMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - crashNanos);
+      crashThread.join();
+      assertThat(outageMs).isLessThan(3_000);
+      cluster.awaitConvergence(1);
+      int survivor = leader == 1 ? 2 : 1;
+      assertThat(cluster.state(survivor, 1).payloads()).containsExactly("before", "after");
     }
   }
 
   @Test
-  void aCrashedLeadersGroupWaitsForNoTimeOut() throws Exception {
-    try (TestCluster cluster = clusterWithoutTimeOuts()) {
+  void failoverAfterCrashDoesNotWaitForElectionTimeout() throws Exception {
+    try (TestCluster cluster = startWithLongElectionTimeout()) {
       cluster.submitUntilApplied(1, "before");
       int leader = cluster.awaitPreferredLeader(1).brokerId();
 
       cluster.crash(leader);
 
       cluster.submitUntilApplied(1, "after");
-      int next = cluster.awaitLeader(1).brokerId();
-      assertThat(next).isNotEqualTo(leader);
-      assertThat(cluster.state(next, 1).payloads()).containsExactly("before", "after");
+      int nextLeader = cluster.awaitLeader(1).brokerId();
+      assertThat(nextLeader).isNotEqualTo(leader);
+      assertThat(cluster.state(nextLeader, 1).payloads()).containsExactly("before", "after");
     }
   }
 
-  /** On a busy machine, a follower's short first time-out can end after the election. */
+  /**
+   * On a busy host, a follower's short initial election timeout can expire after a leader was
+   * elected.
+   */
   @Test
-  void theFirstElectionEndsAlthoughAFollowerStoodTooLate() throws Exception {
-    try (TestCluster cluster = clusterWithoutTimeOuts()) {
+  void firstElectionCompletesDespiteLateCandidate() throws Exception {
+    try (TestCluster cluster = startWithLongElectionTimeout()) {
       cluster.submitUntilApplied(1, "before");
       int leader = cluster.awaitPreferredLeader(1).brokerId();
       RaftGroupId group = RaftGroupId.valueOf(cluster.network.spec(1).id());
-      RaftPeerId other = cluster.network.peerId(leader == 1 ? 2 : 1);
-      var follower = cluster.network.rpc(other).connectedReplica(group).orElseThrow();
+      RaftPeerId followerId = cluster.network.peerId(leader == 1 ? 2 : 1);
+      var follower =
+          cluster.network.localEndpoint(followerId).connectedReplica(group).orElseThrow();
       Awaitility.await()
           .until(
               () -> {
-                FirstElection.stand(follower.division());
-                return follower.leader().isEmpty();
+                FirstElection.startElection(follower.division());
+                return follower.leaderId().isEmpty();
               });
 
       FirstElection.await(1, List.of(cluster.network));
 
-      assertThat(follower.leader()).contains(cluster.network.peerId(leader));
+      assertThat(follower.leaderId()).contains(cluster.network.peerId(leader));
     }
   }
 
   @Test
-  void nobodyStandsAgainstALeaderThatIsHere() throws Exception {
-    try (TestCluster cluster = cluster(1, ReplicationSettings.forTests())) {
+  void electionIsRejectedWhileLeaderIsAlive() throws Exception {
+    try (TestCluster cluster = startCluster(1, ReplicationSettings.forTests())) {
       cluster.submitUntilApplied(1, "before");
       var leader = cluster.awaitPreferredLeader(1);
       RaftGroupId group = RaftGroupId.valueOf(cluster.network.spec(1).id());
-      RaftPeerId other = cluster.network.peerId(leader.brokerId() == 1 ? 2 : 1);
+      RaftPeerId followerId = cluster.network.peerId(leader.brokerId() == 1 ? 2 : 1);
 
-      assertThatThrownBy(() -> cluster.network.requireNoLeader(group, other, leader.term()))
+      assertThatThrownBy(() -> cluster.network.requireNoLeader(group, followerId, leader.term()))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("broker " + leader.brokerId() + " leads");
 
@@ -124,54 +128,56 @@ class FailoverTest {
   }
 
   @Test
-  void aClusterThatEndsElectsNobody() throws Exception {
-    try (TestCluster cluster = cluster(1, ReplicationSettings.forTests())) {
+  void votesAreRejectedDuringClusterShutdown() throws Exception {
+    try (TestCluster cluster = startCluster(1, ReplicationSettings.forTests())) {
       cluster.submitUntilApplied(1, "last");
       var leader = cluster.awaitPreferredLeader(1);
-      cluster.awaitEqual(1);
+      cluster.awaitConvergence(1);
       GroupSpec spec = cluster.network.spec(1);
       RaftGroupId group = RaftGroupId.valueOf(spec.id());
-      int next = leader.brokerId() == 1 ? 2 : 1;
-      var last = cluster.network.forcedEnds(spec).get(next);
+      int nextLeader = leader.brokerId() == 1 ? 2 : 1;
+      var lastEntry = cluster.network.lastDurableEntries(spec).get(nextLeader);
       RaftPeerId voter = cluster.network.peerId(3);
-      cluster.network.admitVote(group, cluster.network.peerId(next), voter, last);
+      cluster.network.checkVoteAllowed(group, cluster.network.peerId(nextLeader), voter, lastEntry);
 
-      cluster.network.end();
+      cluster.network.beginShutdown();
       cluster.crash(leader.brokerId());
 
       assertThatThrownBy(
-              () -> cluster.network.admitVote(group, cluster.network.peerId(next), voter, last))
+              () ->
+                  cluster.network.checkVoteAllowed(
+                      group, cluster.network.peerId(nextLeader), voter, lastEntry))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("the cluster ends");
     }
   }
 
   @Test
-  void whatIsAnsweredWhileTheLeaderCrashesIsTrue() throws Exception {
-    try (TestCluster cluster = cluster(1, ReplicationSettings.forTests())) {
+  void outcomesReportedDuringLeaderCrashMatchAppliedEntries() throws Exception {
+    try (TestCluster cluster = startCluster(1, ReplicationSettings.forTests())) {
       List<String> applied = new ArrayList<>();
-      List<String> refused = new ArrayList<>();
-      List<Integer> crashed = new ArrayList<>();
-      Thread crash = new Thread(() -> crashed.add(crashLeader(cluster)));
+      List<String> rejected = new ArrayList<>();
+      List<Integer> crashedBrokers = new ArrayList<>();
+      Thread crashThread = new Thread(() -> crashedBrokers.add(crashLeader(cluster)));
       for (int i = 0; i < 400; i++) {
         if (i == 150) {
-          crash.start();
+          crashThread.start();
         }
         String payload = "entry-" + i;
         switch (cluster.submit(1, payload)) {
-          case RoundOutcome.Applied yes -> applied.add(payload);
-          case RoundOutcome.NotAppended no -> refused.add(payload);
-          case RoundOutcome.Unknown unknown -> {}
+          case ProposalOutcome.Applied success -> applied.add(payload);
+          case ProposalOutcome.NotAppended notAppended -> rejected.add(payload);
+          case ProposalOutcome.Unknown unknown -> {}
         }
       }
-      crash.join();
+      crashThread.join();
       cluster.submitUntilApplied(1, "last");
-      cluster.awaitEqual(1);
+      cluster.awaitConvergence(1);
 
-      int survivor = crashed.getFirst() == 1 ? 2 : 1;
-      List<String> found = cluster.state(survivor, 1).payloads();
-      assertThat(found).doesNotHaveDuplicates().containsSubsequence(applied);
-      assertThat(found).noneMatch(refused::contains);
+      int survivor = crashedBrokers.getFirst() == 1 ? 2 : 1;
+      List<String> payloads = cluster.state(survivor, 1).payloads();
+      assertThat(payloads).doesNotHaveDuplicates().containsSubsequence(applied);
+      assertThat(payloads).noneMatch(rejected::contains);
     }
   }
 
@@ -182,34 +188,34 @@ class FailoverTest {
   }
 
   @Test
-  void withoutAMajorityWhatIsInFlightIsUnknownAndTheNextIsNotAppended() throws Exception {
-    try (TestCluster cluster = cluster(1, ReplicationSettings.forTests())) {
+  void majorityLossMakesInFlightProposalUnknownAndRejectsNext() throws Exception {
+    try (TestCluster cluster = startCluster(1, ReplicationSettings.forTests())) {
       cluster.submitUntilApplied(1, "before");
       Leadership leader = cluster.awaitPreferredLeader(1);
       List<Integer> followers = new ArrayList<>(cluster.brokers.keySet());
       followers.remove(Integer.valueOf(leader.brokerId()));
-      List<Thread> crashes =
+      List<Thread> crashThreads =
           followers.stream().map(id -> new Thread(() -> cluster.crash(id))).toList();
-      crashes.forEach(Thread::start);
+      crashThreads.forEach(Thread::start);
       Awaitility.await()
           .pollInterval(Duration.ofMillis(1))
           .until(() -> followers.stream().allMatch(id -> cluster.network.broker(id).isEmpty()));
 
       ReplicationGroup group = cluster.network.group(1);
-      CompletableFuture<RoundOutcome> inFlight = group.submit(leader.term(), bytes("in flight"));
-      assertThat(inFlight.get(10, TimeUnit.SECONDS)).isInstanceOf(RoundOutcome.Unknown.class);
+      CompletableFuture<ProposalOutcome> inFlight = group.submit(leader.term(), bytes("in flight"));
+      assertThat(inFlight.get(10, TimeUnit.SECONDS)).isInstanceOf(ProposalOutcome.Unknown.class);
       Awaitility.await().until(() -> group.leadership().isEmpty());
       assertThat(group.submit(leader.term(), bytes("refused")).get(1, TimeUnit.SECONDS))
-          .isInstanceOf(RoundOutcome.NotAppended.class);
+          .isInstanceOf(ProposalOutcome.NotAppended.class);
 
-      for (Thread crash : crashes) {
-        crash.join();
+      for (Thread crashThread : crashThreads) {
+        crashThread.join();
       }
       for (int follower : followers) {
         cluster.start(follower, true);
       }
       cluster.submitUntilApplied(1, "after");
-      cluster.awaitEqual(1);
+      cluster.awaitConvergence(1);
       assertThat(cluster.state(1, 1).payloads())
           .startsWith("before")
           .endsWith("after")
@@ -218,92 +224,99 @@ class FailoverTest {
   }
 
   @Test
-  void anEntryDecidedInAnOlderTermIsNotAppended() throws Exception {
-    try (TestCluster cluster = cluster(1, ReplicationSettings.forTests())) {
+  void proposalFromOlderTermIsNotAppended() throws Exception {
+    try (TestCluster cluster = startCluster(1, ReplicationSettings.forTests())) {
       Leadership leader = cluster.awaitPreferredLeader(1);
 
-      RoundOutcome outcome =
+      ProposalOutcome outcome =
           cluster.network.group(1).submit(leader.term() - 1, bytes("old")).get(5, TimeUnit.SECONDS);
 
-      assertThat(outcome).isInstanceOf(RoundOutcome.NotAppended.class);
+      assertThat(outcome).isInstanceOf(ProposalOutcome.NotAppended.class);
     }
   }
 
-  /** Neither a time-out nor the broker's absence can bring this leader: it comes before both. */
+  /**
+   * The leader changes before the election timeout expires and before the old broker leaves, so
+   * only a transfer can have caused it.
+   */
   @Test
-  void aCleanStopHandsLeadershipOver() throws Exception {
-    try (TestCluster cluster = clusterWithoutTimeOuts()) {
+  void cleanShutdownTransfersLeadership() throws Exception {
+    try (TestCluster cluster = startWithLongElectionTimeout()) {
       cluster.submitUntilApplied(1, "before");
       int leader = cluster.awaitPreferredLeader(1).brokerId();
-      CountDownLatch mayLeave = new CountDownLatch(1);
-      Thread stop = stopSlowly(cluster, leader, mayLeave);
+      CountDownLatch resumeStop = new CountDownLatch(1);
+      Thread stopThread = beginBlockedStop(cluster, leader, resumeStop);
       awaitOtherLeader(cluster, leader);
 
       cluster.submitUntilApplied(1, "after");
 
-      assertThat(cluster.network.broker(leader)).as("the broker that stops").isPresent();
-      mayLeave.countDown();
-      stop.join();
+      assertThat(cluster.network.broker(leader)).as("stopping broker").isPresent();
+      resumeStop.countDown();
+      stopThread.join();
     }
   }
 
-  /** Begins to stop the leader. Its last checkpoint waits for an apply, so it stays a member. */
-  private static Thread stopSlowly(TestCluster cluster, int leader, CountDownLatch mayLeave) {
-    AtomicBoolean applies = new AtomicBoolean();
+  /**
+   * Starts a clean shutdown of the leader. Its final checkpoint waits for a blocked apply, so the
+   * broker remains a member until {@code resumeStop} is released.
+   */
+  private static Thread beginBlockedStop(
+      TestCluster cluster, int leader, CountDownLatch resumeStop) {
+    AtomicBoolean applyStarted = new AtomicBoolean();
     cluster.state(leader, 1).beforeApply =
         () -> {
-          applies.set(true);
-          assertThatCode(() -> mayLeave.await(20, TimeUnit.SECONDS)).doesNotThrowAnyException();
+          applyStarted.set(true);
+          assertThatCode(() -> resumeStop.await(20, TimeUnit.SECONDS)).doesNotThrowAnyException();
         };
     var _ = cluster.network.group(1).submit(cluster.awaitLeader(1).term(), bytes("slow"));
-    Awaitility.await().untilTrue(applies);
+    Awaitility.await().untilTrue(applyStarted);
     return Thread.startVirtualThread(() -> cluster.stop(leader));
   }
 
-  private static Leadership awaitOtherLeader(TestCluster cluster, int former) {
+  private static Leadership awaitOtherLeader(TestCluster cluster, int oldLeader) {
     return Awaitility.await()
         .until(
             () -> cluster.network.group(1).leadership(),
-            now -> now.filter(leader -> leader.brokerId() != former).isPresent())
+            leadership -> leadership.filter(leader -> leader.brokerId() != oldLeader).isPresent())
         .orElseThrow();
   }
 
   @Test
-  void aBrokerThatIsStoppingIsNotHandedItsLeadershipBack() throws Exception {
-    try (TestCluster cluster = cluster(1, ReplicationSettings.forTests())) {
+  void leadershipIsNotTransferredBackToStoppingBroker() throws Exception {
+    try (TestCluster cluster = startCluster(1, ReplicationSettings.forTests())) {
       cluster.submitUntilApplied(1, "before");
       Awaitility.await().until(() -> cluster.awaitLeader(1).brokerId() == 1);
-      CountDownLatch handedOver = new CountDownLatch(1);
-      Thread stop = stopSlowly(cluster, 1, handedOver);
-      Leadership next = awaitOtherLeader(cluster, 1);
+      CountDownLatch resumeStop = new CountDownLatch(1);
+      Thread stopThread = beginBlockedStop(cluster, 1, resumeStop);
+      Leadership nextLeader = awaitOtherLeader(cluster, 1);
 
       Awaitility.await()
           .during(Duration.ofMillis(800))
           .atMost(Duration.ofSeconds(5))
-          .until(() -> cluster.network.group(1).leadership().equals(Optional.of(next)));
+          .until(() -> cluster.network.group(1).leadership().equals(Optional.of(nextLeader)));
 
-      handedOver.countDown();
-      stop.join();
+      resumeStop.countDown();
+      stopThread.join();
       cluster.submitUntilApplied(1, "after");
     }
   }
 
   @Test
-  void leadershipComesBackToThePreferredBroker() throws Exception {
-    try (TestCluster cluster = cluster(3, ReplicationSettings.forTests())) {
-      awaitPreferred(cluster);
+  void leadershipReturnsToPreferredBroker() throws Exception {
+    try (TestCluster cluster = startCluster(3, ReplicationSettings.forTests())) {
+      awaitPreferredLeaders(cluster);
       cluster.stop(2);
       cluster.submitUntilApplied(2, "without its preferred broker");
       assertThat(cluster.awaitLeader(2).brokerId()).isNotEqualTo(2);
 
       cluster.start(2, true);
 
-      awaitPreferred(cluster);
+      awaitPreferredLeaders(cluster);
       cluster.submitUntilApplied(2, "with it");
     }
   }
 
-  private static void awaitPreferred(TestCluster cluster) {
+  private static void awaitPreferredLeaders(TestCluster cluster) {
     for (int group = 1; group <= 3; group++) {
       int preferred = group;
       Awaitility.await()
@@ -313,20 +326,20 @@ class FailoverTest {
   }
 
   @Test
-  void twoClustersInOneProcessNeverMeet() throws Exception {
-    try (TestCluster one = cluster(1, ReplicationSettings.forTests());
-        TestCluster other =
+  void clustersInSameProcessAreIsolated() throws Exception {
+    try (TestCluster first = startCluster(1, ReplicationSettings.forTests());
+        TestCluster second =
             new TestCluster(directory.resolve("other"), 3, 1, ReplicationSettings.forTests())
                 .startAll()) {
       for (int i = 0; i < 20; i++) {
-        one.submitUntilApplied(1, "one-" + i);
-        other.submitUntilApplied(1, "other-" + i);
+        first.submitUntilApplied(1, "one-" + i);
+        second.submitUntilApplied(1, "other-" + i);
       }
 
-      one.awaitEqual(1);
-      other.awaitEqual(1);
-      assertThat(one.state(1, 1).payloads()).hasSize(20).allMatch(p -> p.startsWith("one"));
-      assertThat(other.state(1, 1).payloads()).hasSize(20).allMatch(p -> p.startsWith("other"));
+      first.awaitConvergence(1);
+      second.awaitConvergence(1);
+      assertThat(first.state(1, 1).payloads()).hasSize(20).allMatch(p -> p.startsWith("one"));
+      assertThat(second.state(1, 1).payloads()).hasSize(20).allMatch(p -> p.startsWith("other"));
     }
   }
 }

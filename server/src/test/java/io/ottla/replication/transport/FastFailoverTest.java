@@ -16,75 +16,77 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Broker 1 led and is gone. Brokers 2 and 3 are left. */
+/**
+ * Tests the choice between brokers 2 and 3 as the candidate after the leader, broker 1, has failed.
+ */
 class FastFailoverTest {
   @TempDir Path directory;
 
   private final GroupSpec spec = new GroupSpec(1, UUID.randomUUID(), List.of(1, 2, 3), 1);
   private final ClusterNetwork network = new ClusterNetwork(UUID.randomUUID(), List.of(spec));
-  private final FakeDivision second = new FakeDivision(network, spec, 2);
-  private final FakeDivision third = new FakeDivision(network, spec, 3);
-  private final FakeLink secondLink = new FakeLink(2).at(9);
-  private final FakeLink thirdLink = new FakeLink(3).at(9);
+  private final FakeDivision division2 = new FakeDivision(network, spec, 2);
+  private final FakeDivision division3 = new FakeDivision(network, spec, 3);
+  private final FakeLink link2 = new FakeLink(2).caughtUpTo(9);
+  private final FakeLink link3 = new FakeLink(3).caughtUpTo(9);
 
-  /** The brokers that were made to stand for election. */
-  private final List<Integer> stood = new ArrayList<>();
+  /** The brokers that received a request to start an election. */
+  private final List<Integer> candidates = new ArrayList<>();
 
   @BeforeEach
-  void twoAreLeft() throws Exception {
-    join(second, 2);
-    join(third, 3);
-    network.join(secondLink);
-    network.join(thirdLink);
-    second.append(12);
-    third.append(10);
+  void connectSurvivors() throws Exception {
+    join(division2, 2);
+    join(division3, 3);
+    network.join(link2);
+    network.join(link3);
+    division2.append(12);
+    division3.append(10);
   }
 
-  private void join(FakeDivision engine, int id) throws Exception {
-    engine.onStand =
+  private void join(FakeDivision division, int id) throws Exception {
+    division.onStartElection =
         _ -> {
-          stood.add(id);
+          candidates.add(id);
           return StartLeaderElectionReplyProto.getDefaultInstance();
         };
-    LinkRpc rpc = new LinkRpc(null, network, engine.server);
+    LinkRpc rpc = new LinkRpc(null, network, division.server);
     rpc.start();
     rpc.open(
-        engine.groupId(),
-        engine.replica(
+        division.groupId(),
+        division.createReplica(
             directory.resolve("" + id),
             FakeDivision.proxy((_, _) -> null, ReplicatedState.class),
             (_, _, _) -> {}));
   }
 
-  private void begin() {
-    FastFailover.begin(network, spec, network.peerId(1));
+  private void startFailover() {
+    FastFailover.trigger(network, spec, network.peerId(1));
   }
 
   @Test
-  void theMemberThatHasForcedMostStands() {
-    begin();
+  void memberWithLongestFsyncedJournalBecomesCandidate() {
+    startFailover();
 
-    assertThat(stood).containsExactly(2);
+    assertThat(candidates).containsExactly(2);
   }
 
   @Test
-  void entriesOfALaterTermCountMoreThanManyOfAnOlderOne() {
-    third.term = 2;
-    third.append(1);
+  void laterTermTakesPrecedenceOverLongerJournal() {
+    division3.term = 2;
+    division3.append(1);
 
-    begin();
+    startFailover();
 
-    assertThat(stood).containsExactly(3);
+    assertThat(candidates).containsExactly(3);
   }
 
   @Test
-  void nobodyStandsWhoIsAboutToEndOrStandsStill() {
-    secondLink.stopping = true;
-    begin();
-    assertThat(stood).containsExactly(3);
+  void stoppingOrStalledMemberDoesNotBecomeCandidate() {
+    link2.stopping = true;
+    startFailover();
+    assertThat(candidates).containsExactly(3);
 
-    thirdLink.status = new ReplicaStatus(true, 9, 9, 1, false, true, "journal");
-    begin();
-    assertThat(stood).containsExactly(3);
+    link3.status = new ReplicaStatus(true, 9, 9, 1, false, true, "journal");
+    startFailover();
+    assertThat(candidates).containsExactly(3);
   }
 }

@@ -12,26 +12,29 @@ import org.apache.ratis.server.RaftServer.Division;
 import org.awaitility.Awaitility;
 
 /**
- * Gives a new group its first leader, for tests whose time-outs are too long to wait for. Ratis has
- * a short time-out for the first try only. If that try splits the votes, nobody stands for a long
- * time. This class then ends the time-out of one member after the other. Used by one thread.
+ * Drives the first election of a new group, for tests with very long election timeouts. Not
+ * thread-safe.
  *
- * <p>The short time-out can also end after the election. That follower then stands in vain, and
- * forgets its leader until the next heartbeat. So this class asks the leader for heartbeats, too.
+ * <p>Ratis uses a short timeout only for the first attempt, so a split vote would leave the group
+ * without a leader for a long time. In that case, this class starts an election on each member in
+ * turn.
+ *
+ * <p>A follower's short timeout can also expire after a leader was elected. That follower loses its
+ * election and has no leader until the next heartbeat, so this class also triggers heartbeats.
  */
 public final class FirstElection {
-  private static final Duration STEP = Duration.ofMillis(100);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
   private final List<Division> members = new ArrayList<>();
   private final List<LocalReplicationGroup> groups = new ArrayList<>();
-  private int tries;
+  private int attempts;
 
   private FirstElection(int group, List<ClusterNetwork> networks) {
     for (ClusterNetwork network : networks) {
-      groups.add(network.ledGroup(group));
+      groups.add(network.localGroup(group));
       GroupSpec spec = network.spec(group);
       for (int member : spec.memberBrokerIds()) {
-        Optional.ofNullable(network.rpc(network.peerId(member)))
+        Optional.ofNullable(network.localEndpoint(network.peerId(member)))
             .flatMap(rpc -> rpc.connectedReplica(RaftGroupId.valueOf(spec.id())))
             .ifPresent(replica -> members.add(replica.division()));
       }
@@ -39,21 +42,26 @@ public final class FirstElection {
   }
 
   /**
-   * Waits until the group has a leader that all members follow. Nobody is made to stand after that.
+   * Waits until the group has a leader that all members follow. Starts no elections after that.
    *
-   * @param networks those of all processes that have a member, which must be started
+   * @param networks the networks of all nodes that host a member; the members must be running
    */
   public static void await(int group, List<ClusterNetwork> networks) {
-    Awaitility.await().pollInterval(STEP).until(new FirstElection(group, networks)::advance);
+    Awaitility.await()
+        .pollInterval(POLL_INTERVAL)
+        .until(new FirstElection(group, networks)::advance);
   }
 
-  /** Lets the next member stand if nobody does. Returns whether the election is over. */
+  /**
+   * Starts an election on the next member if all are followers. Returns whether all members follow
+   * a ready leader.
+   */
   private boolean advance() throws ReflectiveOperationException, InterruptedException {
     if (members.stream().allMatch(member -> member.getInfo().isFollower())) {
-      stand(members.get(tries++ % members.size()));
+      startElection(members.get(attempts++ % members.size()));
     } else if (members.stream().anyMatch(member -> member.getInfo().getLeaderId() == null)) {
       for (LocalReplicationGroup group : groups) {
-        var _ = group.stillLeads(STEP); // sends each follower a heartbeat
+        var _ = group.confirmLeadership(POLL_INTERVAL); // sends each follower a heartbeat
       }
     }
     return members.stream().anyMatch(member -> member.getInfo().isLeaderReady())
@@ -61,13 +69,14 @@ public final class FirstElection {
         && members.stream().map(member -> member.getInfo().getLeaderId()).distinct().count() == 1;
   }
 
-  /** Does what Ratis does at the end of a time-out. */
-  static void stand(Division member) throws ReflectiveOperationException {
-    Method change = member.getClass().getDeclaredMethod("changeToCandidate", boolean.class);
-    change.setAccessible(true);
+  /** Turns a follower into a candidate, as Ratis does when the election timeout expires. */
+  static void startElection(Division member) throws ReflectiveOperationException {
+    Method changeToCandidate =
+        member.getClass().getDeclaredMethod("changeToCandidate", boolean.class);
+    changeToCandidate.setAccessible(true);
     synchronized (member) {
       if (member.getInfo().isFollower()) {
-        change.invoke(member, false);
+        changeToCandidate.invoke(member, false);
       }
     }
   }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.replication.HangingDisk;
 import io.ottla.replication.TestCluster;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.replica.GroupReplica;
 import java.nio.ByteBuffer;
@@ -26,44 +26,52 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /**
- * The disk of one broker hangs while clients go on: its journal's queue fills, in its lock.
+ * Tests a broker whose disk hangs while clients keep writing. The journal's write queue fills up,
+ * and the next append blocks while holding the journal lock.
  *
- * <p>These tests run alone. A full queue makes the collector stop this JVM for longer than an
- * election time-out, which would depose the leaders of other tests.
+ * <p>These tests run in isolation. A full queue causes GC pauses longer than the election timeout,
+ * which would depose the leaders of other tests.
  */
 @Isolated
 class HangingJournalTest {
-  private static final Duration SOON = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   @TempDir Path directory;
   private final HangingDisk disk = new HangingDisk();
 
-  private TestCluster cluster(Duration stalledAfter) throws Exception {
-    TestCluster cluster = new TestCluster(directory, 3, 1, TestCluster.stalledAfter(stalledAfter));
+  private TestCluster startCluster(Duration stallTimeout) throws Exception {
+    TestCluster cluster =
+        new TestCluster(directory, 3, 1, TestCluster.withStallTimeout(stallTimeout));
     cluster.disk = disk.disk();
     cluster.startAll();
     cluster.submitUntilApplied(1, "first");
-    cluster.awaitEqual(1);
+    cluster.awaitConvergence(1);
     cluster.awaitPreferredLeader(1);
     return cluster;
   }
 
-  /** The leader, broker 1, holds its journal's lock from now on. */
-  private void fillJournalOfLeader(TestCluster cluster) {
+  /**
+   * Hangs the disk of the leader, broker 1, and submits entries until an append blocks with the
+   * journal lock held.
+   */
+  private void fillLeaderWriteQueue(TestCluster cluster) {
     RaftLogBase journal = journal(cluster);
     disk.hang(cluster.brokerDirectory(1));
     GroupReplica leader = replica(cluster);
     Awaitility.await()
-        .atMost(SOON)
+        .atMost(TIMEOUT)
         .until(
             () -> {
-              // It may have lost its leadership just before; then it gets it back.
+              // Submit on every poll, because broker 1 may have lost its leadership temporarily.
               Thread.ofPlatform().daemon().start(() -> submitUntilFull(leader));
               return isLocked(journal);
             });
   }
 
-  /** Submits more entries than the journal's queue holds. So the last one waits in the lock. */
+  /**
+   * Submits more entries than the write queue holds, so that an append blocks while holding the
+   * lock.
+   */
   private static void submitUntilFull(GroupReplica leader) {
     long term = leader.status().term();
     for (int i = 0; i < 10_000; i++) {
@@ -71,10 +79,14 @@ class HangingJournalTest {
     }
   }
 
-  /** Broker 1's. */
+  /** Returns the replica on broker 1. */
   private static GroupReplica replica(TestCluster cluster) {
     RaftGroupId group = RaftGroupId.valueOf(cluster.network.spec(1).id());
-    return cluster.network.rpc(cluster.network.peerId(1)).connectedReplica(group).orElseThrow();
+    return cluster
+        .network
+        .localEndpoint(cluster.network.peerId(1))
+        .connectedReplica(group)
+        .orElseThrow();
   }
 
   private static RaftLogBase journal(TestCluster cluster) {
@@ -88,86 +100,88 @@ class HangingJournalTest {
   }
 
   @Test
-  void whatAMemberHasForcedIsToldWhileItsJournalIsLocked() throws Exception {
-    try (TestCluster cluster = cluster(Duration.ofHours(1))) {
+  void fsyncedEndIsReadableWhileJournalIsLocked() throws Exception {
+    try (TestCluster cluster = startCluster(Duration.ofHours(1))) {
       try (disk) {
-        TermIndex forced = cluster.network.forcedEnds(cluster.network.spec(1)).get(1);
-        fillJournalOfLeader(cluster);
+        TermIndex fsyncedEnd = cluster.network.lastDurableEntries(cluster.network.spec(1)).get(1);
+        fillLeaderWriteQueue(cluster);
 
-        CompletableFuture<Map<Integer, TermIndex>> ends =
+        CompletableFuture<Map<Integer, TermIndex>> fsyncedEnds =
             CompletableFuture.supplyAsync(
-                () -> cluster.network.forcedEnds(cluster.network.spec(1)),
+                () -> cluster.network.lastDurableEntries(cluster.network.spec(1)),
                 task -> Thread.ofPlatform().daemon().start(task));
 
-        assertThat(ends.get(SOON.toSeconds(), TimeUnit.SECONDS).get(1))
-            .isGreaterThanOrEqualTo(forced);
+        assertThat(fsyncedEnds.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS).get(1))
+            .isGreaterThanOrEqualTo(fsyncedEnd);
       }
     }
   }
 
   @Test
-  void aLeaderWhoseJournalHangsHoldsUpNeitherTheVotesNorTheNotesOfTheOthers() throws Exception {
-    try (TestCluster cluster = cluster(Duration.ofSeconds(2))) {
+  void hangingLeaderJournalDoesNotBlockVotesOrWatermarksOfFollowers() throws Exception {
+    try (TestCluster cluster = startCluster(Duration.ofSeconds(2))) {
       RaftLogBase journal = journal(cluster);
       disk.hang(cluster.brokerDirectory(1));
       var _ = replica(cluster).submit(cluster.awaitLeader(1).term(), ByteBuffer.allocate(4));
       try (disk;
           AutoCloseableLock _ = journal.writeLock()) {
         Awaitility.await()
-            .atMost(SOON)
+            .atMost(TIMEOUT)
             .until(
                 () ->
                     cluster
                         .network
                         .group(1)
                         .leadership()
-                        .filter(now -> now.brokerId() != 1)
+                        .filter(leadership -> leadership.brokerId() != 1)
                         .isPresent());
         cluster.submitUntilApplied(1, "others");
 
         CompletableFuture<Void> stopped =
             CompletableFuture.runAsync(
                 () -> cluster.stop(2), task -> Thread.ofPlatform().daemon().start(task));
-        stopped.get(SOON.toSeconds(), TimeUnit.SECONDS);
+        stopped.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
       }
     }
   }
 
   @Test
-  void aLeaderWhoseFollowersForceSlowlyKeepsItsLeadershipAndItsRound() throws Exception {
-    try (TestCluster cluster = cluster(Duration.ofHours(1))) {
-      Leadership before = cluster.awaitLeader(1);
-      CompletableFuture<RoundOutcome> round;
+  void slowFollowerFsyncNeitherDeposesLeaderNorFailsProposal() throws Exception {
+    try (TestCluster cluster = startCluster(Duration.ofHours(1))) {
+      Leadership leadership = cluster.awaitLeader(1);
+      CompletableFuture<ProposalOutcome> proposal;
       try (disk) {
         disk.hang(cluster.brokerDirectory(2), cluster.brokerDirectory(3));
-        round = replica(cluster).submit(before.term(), ByteBuffer.allocate(4));
+        proposal = replica(cluster).submit(leadership.term(), ByteBuffer.allocate(4));
 
         Awaitility.await()
-            .atMost(SOON)
+            .atMost(TIMEOUT)
             .during(ReplicationSettings.forTests().electionTimeoutMax().multipliedBy(4))
-            .until(() -> cluster.network.group(1).leadership().equals(Optional.of(before)));
+            .until(() -> cluster.network.group(1).leadership().equals(Optional.of(leadership)));
       }
 
-      assertThat(round.get(SOON.toSeconds(), TimeUnit.SECONDS))
-          .isInstanceOf(RoundOutcome.Applied.class);
+      assertThat(proposal.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+          .isInstanceOf(ProposalOutcome.Applied.class);
     }
   }
 
   @Test
-  void roundsOfALeaderWhoseBrokerHasEndedAreAnsweredThoughItsDiskHangs() throws Exception {
-    try (TestCluster cluster = cluster(Duration.ofHours(1))) {
+  void proposalsOfAbandonedLeaderCompleteWhileItsDiskHangs() throws Exception {
+    try (TestCluster cluster = startCluster(Duration.ofHours(1))) {
       try (disk) {
         disk.hang(cluster.brokerDirectory(1));
         long term = cluster.awaitLeader(1).term();
         GroupReplica leader = replica(cluster);
-        CompletableFuture<RoundOutcome> before = leader.submit(term, ByteBuffer.allocate(4));
+        CompletableFuture<ProposalOutcome> inFlight = leader.submit(term, ByteBuffer.allocate(4));
 
         leader.abandon();
 
-        assertThat(before.get(SOON.toSeconds(), TimeUnit.SECONDS)).isNotNull();
+        assertThat(inFlight.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isNotNull();
         assertThat(
-                leader.submit(term, ByteBuffer.allocate(4)).get(SOON.toSeconds(), TimeUnit.SECONDS))
-            .isInstanceOf(RoundOutcome.NotAppended.class);
+                leader
+                    .submit(term, ByteBuffer.allocate(4))
+                    .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+            .isInstanceOf(ProposalOutcome.NotAppended.class);
       }
     }
   }

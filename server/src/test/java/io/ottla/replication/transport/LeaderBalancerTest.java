@@ -6,15 +6,17 @@ import io.ottla.replication.api.ReplicaStatus;
 import org.junit.jupiter.api.Test;
 
 class LeaderBalancerTest {
-  /** The hand-over would stop the group for a second, right after its election. */
+  /** A transfer to the dead broker would block the group for a second, right after the election. */
   @Test
-  void theLeadIsNotHandedBackOnTheLastReportOfAKilledLeader() {
-    var successor = new ReplicaStatus(true, 11, 11, 3, true, true, "");
+  void staleStatusOfKilledLeaderDoesNotTriggerTransferBack() {
+    var newLeader = new ReplicaStatus(true, 11, 11, 3, true, true, "");
     assertThat(
-            LeaderBalancer.follows(new ReplicaStatus(true, 10, 10, 2, true, true, ""), successor))
+            LeaderBalancer.isCaughtUp(
+                new ReplicaStatus(true, 10, 10, 2, true, true, ""), newLeader))
         .isFalse();
     assertThat(
-            LeaderBalancer.follows(new ReplicaStatus(true, 10, 10, 3, false, true, ""), successor))
+            LeaderBalancer.isCaughtUp(
+                new ReplicaStatus(true, 10, 10, 3, false, true, ""), newLeader))
         .isTrue();
   }
 }

@@ -22,33 +22,33 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Broker 1 asks broker 2 for its vote. */
+/** Tests vote requests from broker 1, the candidate, to broker 2, the voter. */
 class LinkRpcTest {
   @TempDir Path directory;
 
   private final GroupSpec spec = new GroupSpec(1, UUID.randomUUID(), List.of(1, 2), 1);
   private final ClusterNetwork network = new ClusterNetwork(UUID.randomUUID(), List.of(spec));
   private final FakeDivision voter = new FakeDivision(network, spec, 2);
-  private final LinkRpc candidate =
+  private final LinkRpc candidateRpc =
       new LinkRpc(null, network, new FakeDivision(network, spec, 1).server);
-  private final LinkRpc target = new LinkRpc(null, network, voter.server);
-  private final FakeLink first = new FakeLink(1);
-  private final FakeLink second = new FakeLink(2);
+  private final LinkRpc voterRpc = new LinkRpc(null, network, voter.server);
+  private final FakeLink candidateLink = new FakeLink(1);
+  private final FakeLink voterLink = new FakeLink(2);
   private final List<String> steps = new ArrayList<>();
   private boolean granted = true;
 
   @BeforeEach
-  void bothAreThere() throws Exception {
-    candidate.start();
-    target.start();
-    target.open(
+  void connectBrokers() throws Exception {
+    candidateRpc.start();
+    voterRpc.start();
+    voterRpc.open(
         voter.groupId(),
-        voter.replica(
+        voter.createReplica(
             directory, FakeDivision.proxy((_, _) -> null, ReplicatedState.class), (_, _, _) -> {}));
-    network.join(first);
-    network.join(second);
-    first.onForceVote = () -> steps.add("1 forces its vote");
-    second.onForceVote = () -> steps.add("2 forces its vote");
+    network.join(candidateLink);
+    network.join(voterLink);
+    candidateLink.onForceVote = () -> steps.add("1 fsyncs its vote");
+    voterLink.onForceVote = () -> steps.add("2 fsyncs its vote");
     voter.onVote =
         _ -> {
           steps.add("2 votes");
@@ -58,11 +58,11 @@ class LinkRpcTest {
         };
   }
 
-  private boolean isElected(boolean preVote) throws IOException {
-    return candidate.requestVote(request(preVote)).getServerReply().getSuccess();
+  private boolean requestVote(boolean preVote) throws IOException {
+    return candidateRpc.requestVote(voteRequest(preVote)).getServerReply().getSuccess();
   }
 
-  private RequestVoteRequestProto request(boolean preVote) {
+  private RequestVoteRequestProto voteRequest(boolean preVote) {
     return RequestVoteRequestProto.newBuilder()
         .setServerRequest(
             RaftRpcRequestProto.newBuilder()
@@ -76,75 +76,79 @@ class LinkRpcTest {
   }
 
   @Test
-  void aVoteCountsOnceItAndTheCandidatesOwnAreDurable() throws Exception {
-    assertThat(isElected(false)).isTrue();
+  void voteIsGrantedOnlyAfterCandidateAndVoterFsync() throws Exception {
+    assertThat(requestVote(false)).isTrue();
 
-    assertThat(steps).containsExactly("1 forces its vote", "2 votes", "2 forces its vote");
+    assertThat(steps).containsExactly("1 fsyncs its vote", "2 votes", "2 fsyncs its vote");
   }
 
   @Test
-  void aVoteThatCannotBeForcedDoesNotCount() {
-    second.onForceVote =
+  void requestFailsIfVoterCannotFsyncVote() {
+    voterLink.onForceVote =
         () -> {
           throw new IOException("disk is broken");
         };
 
-    assertThatThrownBy(() -> isElected(false)).hasMessage("disk is broken");
+    assertThatThrownBy(() -> requestVote(false)).hasMessage("disk is broken");
   }
 
   @Test
-  void nobodyIsAskedIfTheCandidatesOwnVoteCannotBeForced() {
-    first.onForceVote =
+  void requestIsNotSentIfCandidateCannotFsyncOwnVote() {
+    candidateLink.onForceVote =
         () -> {
           throw new IOException("disk is broken");
         };
 
-    assertThatThrownBy(() -> isElected(false)).hasMessage("disk is broken");
+    assertThatThrownBy(() -> requestVote(false)).hasMessage("disk is broken");
     assertThat(steps).isEmpty();
   }
 
   @Test
-  void aCandidateWithLessThanTheVoterHasForcedDoesNotEvenAskIt() {
+  void requestIsNotSentIfCandidateLagsVotersFsyncedJournal() {
     voter.term = 4;
     voter.append(12);
 
-    assertThatThrownBy(() -> isElected(false)).hasMessageStartingWith("no vote");
+    assertThatThrownBy(() -> requestVote(false)).hasMessageStartingWith("no vote");
     assertThat(steps).isEmpty();
   }
 
-  /** The guard on its own machine knows nothing of the members here. */
+  /**
+   * The vote guard on the candidate's node has no information about the members on the voter's
+   * node.
+   */
   @Test
-  void aCandidateOnAnotherMachineMustPassTheGuardHereAsWell() throws Exception {
-    assertThat(target.voteForDistant(request(false)).getServerReply().getSuccess()).isTrue();
-    assertThat(steps).containsExactly("2 votes", "2 forces its vote");
+  void remoteCandidateIsCheckedByLocalVoteGuard() throws Exception {
+    assertThat(voterRpc.handleRemoteVoteRequest(voteRequest(false)).getServerReply().getSuccess())
+        .isTrue();
+    assertThat(steps).containsExactly("2 votes", "2 fsyncs its vote");
 
     voter.term = 4;
     voter.append(12);
 
-    assertThatThrownBy(() -> target.voteForDistant(request(false)))
+    assertThatThrownBy(() -> voterRpc.handleRemoteVoteRequest(voteRequest(false)))
         .hasMessageStartingWith("no vote");
     assertThat(steps).hasSize(2);
   }
 
   @Test
-  void nobodyStandsAgainstALeaderUnlessItIsOfAnOlderTerm() throws Exception {
-    voter.leads = true;
+  void preVoteIsRejectedUnlessExistingLeaderHasOlderTerm() throws Exception {
+    voter.isLeader = true;
     voter.term = 5;
-    assertThatThrownBy(() -> isElected(true)).hasMessage("no vote: broker 2 leads");
+    assertThatThrownBy(() -> requestVote(true)).hasMessage("no vote: broker 2 leads");
 
     voter.term = 4;
-    assertThat(isElected(true)).isTrue();
+    assertThat(requestVote(true)).isTrue();
     assertThat(steps).containsExactly("2 votes");
   }
 
   @Test
-  void aBrokerThatHasLeftTheNetworkNeitherAsksNorIsAsked() throws Exception {
-    target.close();
-    assertThatThrownBy(() -> isElected(false)).hasMessageStartingWith("no connection");
+  void disconnectedBrokerNeitherSendsNorReceivesVoteRequests() throws Exception {
+    voterRpc.close();
+    assertThatThrownBy(() -> requestVote(false)).hasMessageStartingWith("no connection");
 
-    target.start();
-    candidate.close();
-    assertThatThrownBy(() -> isElected(false)).hasMessageStartingWith("no connection");
+    voterRpc.start();
+    candidateRpc.close();
+    assertThatThrownBy(() -> requestVote(false)).hasMessageStartingWith("no connection");
     assertThat(steps).isEmpty();
   }
 }

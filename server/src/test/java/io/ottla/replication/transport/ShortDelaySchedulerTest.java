@@ -8,47 +8,47 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class ShortDelaySchedulerTest {
-  private static final long SHORTEST_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final long MIN_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-  private final ShortDelayScheduler soon = new ShortDelayScheduler();
+  private final ShortDelayScheduler scheduler = new ShortDelayScheduler();
 
   @Test
-  void eachTaskRunsOnceAndNotAtOnce() throws InterruptedException {
+  void everyTaskRunsAfterMinimumDelay() throws InterruptedException {
     int rounds = 20;
-    AtomicInteger early = new AtomicInteger();
+    AtomicInteger earlyRuns = new AtomicInteger();
     for (int round = 0; round < rounds; round++) {
-      runAll(1 + 1_000 * (round % 3), early); // some come alone, most come while others wait
+      runAll(1 + 1_000 * (round % 3), earlyRuns); // Mix single tasks with bursts.
     }
 
-    assertThat(early).hasValue(0);
+    assertThat(earlyRuns).hasValue(0);
   }
 
-  private void runAll(int tasks, AtomicInteger early) throws InterruptedException {
-    CountDownLatch ran = new CountDownLatch(tasks);
-    for (int i = 0; i < tasks; i++) {
-      long plannedNanos = System.nanoTime();
-      soon.execute(
+  private void runAll(int taskCount, AtomicInteger earlyRuns) throws InterruptedException {
+    CountDownLatch completed = new CountDownLatch(taskCount);
+    for (int i = 0; i < taskCount; i++) {
+      long submitNanos = System.nanoTime();
+      scheduler.execute(
           () -> {
-            if (System.nanoTime() - plannedNanos < SHORTEST_NANOS) {
-              early.incrementAndGet();
+            if (System.nanoTime() - submitNanos < MIN_DELAY_NANOS) {
+              earlyRuns.incrementAndGet();
             }
-            ran.countDown();
+            completed.countDown();
           });
     }
 
-    assertThat(ran.await(30, TimeUnit.SECONDS)).isTrue();
+    assertThat(completed.await(30, TimeUnit.SECONDS)).isTrue();
   }
 
   @Test
-  void aTaskThatFailsDoesNotStopOthers() throws InterruptedException {
-    CountDownLatch ran = new CountDownLatch(2);
-    soon.execute(
+  void failingTaskDoesNotAffectOtherTasks() throws InterruptedException {
+    CountDownLatch completed = new CountDownLatch(2);
+    scheduler.execute(
         () -> {
-          soon.execute(ran::countDown);
+          scheduler.execute(completed::countDown);
           throw new AssertionError("thrown by the test");
         });
-    soon.execute(ran::countDown);
+    scheduler.execute(completed::countDown);
 
-    assertThat(ran.await(30, TimeUnit.SECONDS)).isTrue();
+    assertThat(completed.await(30, TimeUnit.SECONDS)).isTrue();
   }
 }

@@ -29,7 +29,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Broker 1 leads and sends to broker 2, whose replies the test holds back or loses. */
+/**
+ * Tests replication from the leader, broker 1, to broker 2, whose replies the test delays or drops.
+ */
 class StopAndWaitAppenderTest {
   @TempDir Path directory;
 
@@ -37,62 +39,64 @@ class StopAndWaitAppenderTest {
   private final ClusterNetwork network = new ClusterNetwork(UUID.randomUUID(), List.of(spec));
   private final FakeDivision leader = new FakeDivision(network, spec, 1);
   private final FakeDivision follower = new FakeDivision(network, spec, 2);
-  private final LinkRpc own = new LinkRpc(null, network, leader.server);
-  private final LinkRpc target = new LinkRpc(null, network, follower.server);
-  private final FakeLink link = new FakeLink(2);
+  private final LinkRpc leaderRpc = new LinkRpc(null, network, leader.server);
+  private final LinkRpc followerRpc = new LinkRpc(null, network, follower.server);
+  private final FakeLink followerLink = new FakeLink(2);
   private final List<String> failures = new CopyOnWriteArrayList<>();
 
-  /** The knowledge of the leader about its follower. */
-  private final AtomicLong next = new AtomicLong();
+  /** The index of the next entry that the leader sends to the follower. */
+  private final AtomicLong nextIndex = new AtomicLong();
 
-  private final AtomicLong match = new AtomicLong(-1);
+  private final AtomicLong matchIndex = new AtomicLong(-1);
   private final StopAndWaitAppender appender =
       new StopAndWaitAppender(
-          own,
+          leaderRpc,
           leader.division,
-          FakeDivision.proxy(this::ofLeaderState, LeaderState.class),
-          FakeDivision.proxy(this::ofFollowerInfo, FollowerInfo.class));
-  private GroupReplica replica;
+          FakeDivision.proxy(this::handleLeaderStateCall, LeaderState.class),
+          FakeDivision.proxy(this::handleFollowerInfoCall, FollowerInfo.class));
+  private GroupReplica followerReplica;
 
-  /** A reply on its way back. */
-  private record Held(
+  /** An in-flight reply that reaches the leader only when the test delivers it. */
+  private record DelayedReply(
       CompletableFuture<AppendEntriesReplyProto> future, AppendEntriesReplyProto reply) {
-    void arrive() {
+    void deliver() {
       future.complete(reply);
     }
   }
 
-  private final List<Held> held = new CopyOnWriteArrayList<>();
+  private final List<DelayedReply> delayedReplies = new CopyOnWriteArrayList<>();
 
   @BeforeEach
-  void bothAreThere() throws Exception {
-    leader.leads = true;
-    leader.replica(directory.resolve("1"), state(), (id, why, _) -> failures.add(id + why));
-    replica =
-        follower.replica(directory.resolve("2"), state(), (id, why, _) -> failures.add(id + why));
-    follower.onAppend = this::holdReply;
-    own.start();
-    target.start();
-    target.open(follower.groupId(), replica);
-    network.join(link);
+  void connectBrokers() throws Exception {
+    leader.isLeader = true;
+    leader.createReplica(
+        directory.resolve("1"), noOpState(), (id, reason, _) -> failures.add(id + reason));
+    followerReplica =
+        follower.createReplica(
+            directory.resolve("2"), noOpState(), (id, reason, _) -> failures.add(id + reason));
+    follower.onAppend = this::delayReply;
+    leaderRpc.start();
+    followerRpc.start();
+    followerRpc.open(follower.groupId(), followerReplica);
+    network.join(followerLink);
   }
 
   @AfterEach
-  void ends() {
+  void stopAppender() {
     appender.stopAsync().join();
   }
 
-  private static ReplicatedState state() {
+  private static ReplicatedState noOpState() {
     return FakeDivision.proxy((_, _) -> null, ReplicatedState.class);
   }
 
-  private Object ofLeaderState(String name, Object[] arguments) {
-    return switch (name) {
+  private Object handleLeaderStateCall(String methodName, Object[] arguments) {
+    return switch (methodName) {
       case "newAppendEntriesRequestProto" -> {
         AppendEntriesRequestProto.Builder request =
             AppendEntriesRequestProto.newBuilder()
                 .setLeaderTerm(leader.term)
-                .setLeaderCommit(leader.committed);
+                .setLeaderCommit(leader.commitIndex);
         ((List<?>) arguments[1]).forEach(entry -> request.addEntries((LogEntryProto) entry));
         if (arguments[2] != null) {
           request.setPreviousLog(((TermIndex) arguments[2]).toProto());
@@ -104,36 +108,36 @@ class StopAndWaitAppenderTest {
     };
   }
 
-  private Object ofFollowerInfo(String name, Object[] arguments) {
-    return switch (name) {
+  private Object handleFollowerInfoCall(String methodName, Object[] arguments) {
+    return switch (methodName) {
       case "getId" -> network.peerId(2);
       case "getName" -> "follower";
-      case "getNextIndex" -> next.get();
-      case "getMatchIndex" -> match.get();
+      case "getNextIndex" -> nextIndex.get();
+      case "getMatchIndex" -> matchIndex.get();
       case "setNextIndex" -> {
-        next.set((Long) arguments[0]);
+        nextIndex.set((Long) arguments[0]);
         yield null;
       }
       case "increaseNextIndex" -> {
-        assertThat(next.getAndSet((Long) arguments[0])).isLessThan((Long) arguments[0]);
+        assertThat(nextIndex.getAndSet((Long) arguments[0])).isLessThan((Long) arguments[0]);
         yield null;
       }
       case "updateMatchIndex" ->
-          match.getAndAccumulate((Long) arguments[0], Math::max) < (Long) arguments[0];
+          matchIndex.getAndAccumulate((Long) arguments[0], Math::max) < (Long) arguments[0];
       case "updateCommitIndex" -> false;
       case "getLastRpcResponseTime", "getLastHeartbeatSendTime" -> Timestamp.currentTime();
       default -> null;
     };
   }
 
-  private CompletableFuture<AppendEntriesReplyProto> holdReply(AppendEntriesRequestProto request) {
-    Held reply = new Held(new CompletableFuture<>(), follow(request));
-    held.add(reply);
+  private CompletableFuture<AppendEntriesReplyProto> delayReply(AppendEntriesRequestProto request) {
+    DelayedReply reply = new DelayedReply(new CompletableFuture<>(), handleAppendEntries(request));
+    delayedReplies.add(reply);
     return reply.future();
   }
 
-  /** Does what Raft asks of a follower. */
-  private AppendEntriesReplyProto follow(AppendEntriesRequestProto request) {
+  /** Implements the follower side of Raft's AppendEntries RPC. */
+  private AppendEntriesReplyProto handleAppendEntries(AppendEntriesRequestProto request) {
     TermIndex previous =
         request.hasPreviousLog() ? TermIndex.valueOf(request.getPreviousLog()) : null;
     long end = follower.journal.isEmpty() ? 0 : follower.journal.lastKey() + 1;
@@ -151,164 +155,170 @@ class StopAndWaitAppenderTest {
     return reply(AppendResult.SUCCESS, end);
   }
 
-  private static AppendEntriesReplyProto reply(AppendResult result, long next) {
-    return AppendEntriesReplyProto.newBuilder().setResult(result).setNextIndex(next).build();
+  private static AppendEntriesReplyProto reply(AppendResult result, long nextIndex) {
+    return AppendEntriesReplyProto.newBuilder().setResult(result).setNextIndex(nextIndex).build();
   }
 
   @Test
-  void anEntryCountsOnceTheFollowerSaysThatItIsForced() {
+  void matchIndexAdvancesOnlyWhenFollowerAcks() {
     leader.append(3);
 
     appender.notifyLogAppender();
-    assertThat(match).hasValue(-1);
+    assertThat(matchIndex).hasValue(-1);
 
-    held.getFirst().arrive();
-    assertThat(match).hasValue(2);
+    delayedReplies.getFirst().deliver();
+    assertThat(matchIndex).hasValue(2);
   }
 
   @Test
-  void entriesThatGatherWhileARequestIsUnderWayGoTogetherInTheNext() {
+  void entriesAppendedDuringInFlightRequestAreBatchedInNext() {
     leader.append(1);
     appender.notifyLogAppender();
     leader.append(5);
     appender.notifyLogAppender();
-    assertThat(held).hasSize(1);
+    assertThat(delayedReplies).hasSize(1);
 
-    held.getFirst().arrive();
+    delayedReplies.getFirst().deliver();
 
-    assertThat(held).hasSize(2);
-    held.getLast().arrive();
-    assertThat(match).hasValue(5);
+    assertThat(delayedReplies).hasSize(2);
+    delayedReplies.getLast().deliver();
+    assertThat(matchIndex).hasValue(5);
   }
 
   @Test
-  void onlyTheFirstCommitOfAReignIsToldWithoutWaitingForAHeartbeat() {
-    List<Long> told = new CopyOnWriteArrayList<>();
+  void onlyFirstCommitOfTermIsSentWithoutWaitingForHeartbeat() {
+    List<Long> sentCommitIndexes = new CopyOnWriteArrayList<>();
     follower.onAppend =
         request -> {
           if (request.getEntriesCount() == 0) {
-            told.add(request.getLeaderCommit());
+            sentCommitIndexes.add(request.getLeaderCommit());
           }
-          return CompletableFuture.completedFuture(follow(request));
+          return CompletableFuture.completedFuture(handleAppendEntries(request));
         };
-    leader.committed = -1;
+    leader.commitIndex = -1;
 
     for (int index = 0; index < 3; index++) {
       leader.append(1);
       appender.notifyLogAppender();
-      leader.committed = index;
+      leader.commitIndex = index;
       appender.notifyLogAppender();
     }
 
-    assertThat(told).containsExactly(0L);
+    assertThat(sentCommitIndexes).containsExactly(0L);
   }
 
   @Test
-  void theReplyOfAReplicaThatWasClosedSinceDoesNotCount() {
+  void ignoresReplyFromClosedReplica() {
     leader.append(3);
     appender.notifyLogAppender();
 
-    target.close(follower.groupId());
-    held.getFirst().arrive();
+    followerRpc.close(follower.groupId());
+    delayedReplies.getFirst().deliver();
 
-    assertThat(match).hasValue(-1);
+    assertThat(matchIndex).hasValue(-1);
   }
 
   @Test
-  void theReplyOfAReplicaDoesNotCountForTheOneThatWasRebuiltInItsPlace() throws Exception {
+  void ignoresReplySentBeforeReplicaWasRebuilt() throws Exception {
     leader.append(3);
     appender.notifyLogAppender();
 
-    target.close(follower.groupId());
-    target.open(
-        follower.groupId(), follower.replica(directory.resolve("2"), state(), (_, _, _) -> {}));
-    held.getFirst().arrive();
+    followerRpc.close(follower.groupId());
+    followerRpc.open(
+        follower.groupId(),
+        follower.createReplica(directory.resolve("2"), noOpState(), (_, _, _) -> {}));
+    delayedReplies.getFirst().deliver();
 
-    assertThat(match).hasValue(-1);
+    assertThat(matchIndex).hasValue(-1);
   }
 
   @Test
-  void aReplyToABrokerThatHasLeftTheNetworkDoesNotCount() {
+  void ignoresReplyAfterLeaderDisconnects() {
     leader.append(3);
     appender.notifyLogAppender();
 
-    own.close();
-    held.getFirst().arrive();
+    leaderRpc.close();
+    delayedReplies.getFirst().deliver();
 
-    assertThat(match).hasValue(-1);
+    assertThat(matchIndex).hasValue(-1);
   }
 
   @Test
-  void aHeartbeatProvesNothingAboveTheCommitIndex() {
+  void heartbeatDoesNotAdvanceMatchIndexPastCommitIndex() {
     leader.append(10);
-    leader.committed = 4;
+    leader.commitIndex = 4;
     follower.journal.putAll(leader.journal);
-    next.set(10);
+    nextIndex.set(10);
 
     appender.triggerHeartbeat();
     appender.notifyLogAppender();
-    held.getFirst().arrive();
+    delayedReplies.getFirst().deliver();
 
-    assertThat(match).hasValue(4);
+    assertThat(matchIndex).hasValue(4);
   }
 
-  /** The follower may have a first entry of another leader, which it would never give up again. */
+  /**
+   * The follower's first entry may be from another leader. Once marked committed, it could never be
+   * truncated.
+   */
   @Test
-  void aRequestWithoutAPreviousEntryCommitsOnlyTheEntriesThatItBrings() throws Exception {
+  void requestWithoutPreviousEntryCommitsOnlyItsOwnEntries() throws Exception {
     leader.append(3);
-    leader.committed = 2;
+    leader.commitIndex = 2;
 
     assertThat(appender.newAppendEntriesRequest(1, true).getLeaderCommit()).isEqualTo(-1);
     assertThat(appender.newAppendEntriesRequest(2, false).getLeaderCommit()).isEqualTo(2);
-    leader.committed = 0;
+    leader.commitIndex = 0;
     assertThat(appender.newAppendEntriesRequest(3, false).getLeaderCommit()).isZero();
   }
 
-  /** After a start of all brokers, a leader knows at first only what its checkpoint says. */
+  /**
+   * After a full cluster restart, the leader's commit index initially reflects only its checkpoint.
+   */
   @Test
-  void aFollowerIsSureOfWhatItShowsOnlyWithAllThatItsLeaderCanHaveCommittedBefore() {
+  void followerIsUpToDateOnlyAfterApplyingAllPossiblyCommittedEntries() {
     leader.append(10);
     follower.journal.putAll(leader.journal);
     leader.term = 2;
     leader.append(1);
-    leader.committed = 3;
-    next.set(10);
-    replica.notifyTermIndexUpdated(1, 3);
+    leader.commitIndex = 3;
+    nextIndex.set(10);
+    followerReplica.notifyTermIndexUpdated(1, 3);
 
     appender.notifyLogAppender();
-    held.getFirst().arrive();
+    delayedReplies.getFirst().deliver();
 
-    assertThat(replica.status().upToDate()).isFalse();
-    replica.notifyTermIndexUpdated(1, 9);
-    assertThat(replica.status().upToDate()).isFalse();
-    replica.notifyTermIndexUpdated(2, 10);
-    assertThat(replica.status().upToDate()).isTrue();
+    assertThat(followerReplica.status().upToDate()).isFalse();
+    followerReplica.notifyTermIndexUpdated(1, 9);
+    assertThat(followerReplica.status().upToDate()).isFalse();
+    followerReplica.notifyTermIndexUpdated(2, 10);
+    assertThat(followerReplica.status().upToDate()).isTrue();
   }
 
-  /** Otherwise, a follower of a quiet group would wait for ever for entries that are gone. */
+  /** Otherwise, a follower in an idle group would wait forever for entries that were truncated. */
   @Test
-  void aFollowerIsSureWithWhatANewLeaderHasEvenIfAnEarlierOneHadMore() {
+  void followerBecomesUpToDateUnderNewLeaderWithShorterJournal() {
     leader.append(10);
     appender.notifyLogAppender();
-    held.getFirst().arrive();
+    delayedReplies.getFirst().deliver();
     leader.journal.tailMap(5L, true).clear();
     leader.term = 2;
     leader.append(1);
-    next.set(5);
+    nextIndex.set(5);
     appender.notifyLogAppender();
-    held.getLast().arrive();
+    delayedReplies.getLast().deliver();
 
-    replica.notifyTermIndexUpdated(2, 5);
+    followerReplica.notifyTermIndexUpdated(2, 5);
 
-    assertThat(replica.status().upToDate()).isTrue();
+    assertThat(followerReplica.status().upToDate()).isTrue();
   }
 
   @Test
-  void aFollowerBehindThePurgeIsToldToRebuildAndNothingIsCounted() {
+  void followerThatNeedsPurgedEntriesIsRebuiltWithoutAdvancingMatchIndex() {
     leader.append(20);
     follower.journal.put(0L, 1L);
     leader.journal.headMap(10L).clear();
-    next.set(1);
+    nextIndex.set(1);
 
     appender.notifyLogAppender();
     appender.triggerHeartbeat();
@@ -317,32 +327,32 @@ class StopAndWaitAppenderTest {
     Awaitility.await()
         .until(
             () -> {
-              held.forEach(Held::arrive);
-              return !link.rebuilds.isEmpty();
+              delayedReplies.forEach(DelayedReply::deliver);
+              return !followerLink.laggingRebuilds.isEmpty();
             });
-    assertThat(match).hasValue(-1);
+    assertThat(matchIndex).hasValue(-1);
   }
 
-  /** Given the entries again, it would vote and ack as if it were whole. */
+  /** If the entries were simply resent, the follower would vote and ack as if it were intact. */
   @Test
-  void aFollowerThatHasLostWhatItAckedIsRebuiltAndGetsNothingMore() {
+  void followerThatLostAckedEntriesIsRebuiltInsteadOfBackfilled() {
     leader.append(10);
     appender.notifyLogAppender();
-    held.getFirst().arrive();
-    assertThat(match).hasValue(9);
+    delayedReplies.getFirst().deliver();
+    assertThat(matchIndex).hasValue(9);
 
     follower.journal.tailMap(6L, true).clear();
     leader.append(1);
     appender.notifyLogAppender();
-    held.getLast().arrive();
+    delayedReplies.getLast().deliver();
 
-    assertThat(link.lost).containsExactly(TermIndex.valueOf(1, 9));
-    assertThat(next).hasValue(10);
+    assertThat(followerLink.lostEntries).containsExactly(TermIndex.valueOf(1, 9));
+    assertThat(nextIndex).hasValue(10);
     assertThat(follower.journal).hasSize(6);
   }
 
   @Test
-  void anErrorInsideTheFollowerFailsItsBrokerAndNotTheLeaders() {
+  void errorInFollowerFailsOnlyFollowersBroker() {
     follower.onAppend =
         _ -> {
           throw new OutOfMemoryError("in the follower's journal");
@@ -352,15 +362,15 @@ class StopAndWaitAppenderTest {
     appender.notifyLogAppender();
 
     assertThat(failures).isNotEmpty().allMatch(failure -> failure.startsWith("2"));
-    assertThat(match).hasValue(-1);
+    assertThat(matchIndex).hasValue(-1);
   }
 
   /**
-   * The follower begins with entries of others. Its replies are lost or come late, and it is closed
-   * and opened again.
+   * The follower starts with divergent entries from other leaders. Its replies are randomly dropped
+   * or delayed, and it is closed and reopened.
    */
   @Test
-  void onlyEntriesThatTheFollowerHasCountWhateverHappensOnTheWay() throws Exception {
+  void matchIndexCoversOnlyReplicatedEntriesUnderRandomFaults() throws Exception {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     Random random = new Random(seed);
     leader.append(1 + random.nextInt(10));
@@ -368,24 +378,26 @@ class StopAndWaitAppenderTest {
     follower.term = 2;
     follower.journal.putAll(leader.journal.headMap((long) random.nextInt(3)));
     follower.append(random.nextInt(15));
-    next.set(leader.journal.lastKey() + 1);
+    nextIndex.set(leader.journal.lastKey() + 1);
     leader.append(1);
     appender.start();
     for (int step = 0; step < 300; step++) {
       switch (random.nextInt(20)) {
         case 0 -> {
-          target.close(follower.groupId());
-          held.forEach(Held::arrive);
-          target.open(follower.groupId(), replica);
+          followerRpc.close(follower.groupId());
+          delayedReplies.forEach(DelayedReply::deliver);
+          followerRpc.open(follower.groupId(), followerReplica);
         }
-        case 1 -> held.forEach(each -> each.future().completeExceptionally(new AssertionError()));
+        case 1 ->
+            delayedReplies.forEach(
+                reply -> reply.future().completeExceptionally(new AssertionError()));
         case 2, 3, 4, 5, 6, 7 -> {
           leader.append(1 + random.nextInt(3));
           appender.notifyLogAppender();
         }
-        default -> new ArrayList<>(held).forEach(Held::arrive);
+        default -> new ArrayList<>(delayedReplies).forEach(DelayedReply::deliver);
       }
-      for (long index = 0; index <= match.get(); index++) {
+      for (long index = 0; index <= matchIndex.get(); index++) {
         assertThat(follower.journal.get(index))
             .as("seed=%d index=%d", seed, index)
             .isEqualTo(leader.journal.get(index));
@@ -396,8 +408,8 @@ class StopAndWaitAppenderTest {
         .alias("seed=" + seed)
         .until(
             () -> {
-              held.forEach(Held::arrive);
-              return match.get() == leader.journal.lastKey();
+              delayedReplies.forEach(DelayedReply::deliver);
+              return matchIndex.get() == leader.journal.lastKey();
             });
     assertThat(follower.journal).as("seed=%d", seed).isEqualTo(leader.journal);
   }

@@ -22,28 +22,31 @@ import org.junit.jupiter.api.Test;
 class VoteGuardTest {
   private static final GroupSpec SPEC = new GroupSpec(1, UUID.randomUUID(), List.of(1, 2, 3), 1);
 
-  private final VoteGuard votes = new VoteGuard();
+  private final VoteGuard guard = new VoteGuard();
 
   private static TermIndex at(long term, long index) {
     return TermIndex.valueOf(term, index);
   }
 
   private boolean admits(
-      int candidate, int voter, TermIndex last, Supplier<Map<Integer, TermIndex>> forcedEnds) {
+      int candidate,
+      int voter,
+      TermIndex lastEntry,
+      Supplier<Map<Integer, TermIndex>> fsyncedEnds) {
     try {
-      votes.admit(SPEC, candidate, voter, last, forcedEnds);
+      guard.checkVote(SPEC, candidate, voter, lastEntry, fsyncedEnds);
       return true;
     } catch (IOException e) {
       return false;
     }
   }
 
-  private boolean admits(int candidate, int voter, TermIndex last) {
-    return admits(candidate, voter, last, Map::of);
+  private boolean admits(int candidate, int voter, TermIndex lastEntry) {
+    return admits(candidate, voter, lastEntry, Map::of);
   }
 
   @Test
-  void aCandidateWithLessThanAMemberThatTakesPartIsNotElected() {
+  void rejectsCandidateThatLagsRunningMember() {
     Map<Integer, TermIndex> ends = Map.of(1, at(2, 10), 2, at(2, 9), 3, at(1, 50));
 
     assertThat(admits(2, 3, at(2, 9), () -> ends)).isFalse();
@@ -52,17 +55,20 @@ class VoteGuardTest {
   }
 
   @Test
-  void aMemberThatIsJudgedAndAboutToTakePartCountsWithAllThatItHas() {
-    votes.judged(1, 1, at(2, 10), false);
+  void rejectsCandidateThatLagsValidatedStartingMember() {
+    guard.onReplicaValidated(1, 1, at(2, 10), false);
 
     assertThat(admits(2, 3, at(2, 9))).isFalse();
     assertThat(admits(2, 3, at(2, 10))).isTrue();
   }
 
-  /** The members have been asked without it, and it is no longer one that is about to take part. */
+  /**
+   * Covers a race: the member starts too late to be among the queried running members, but is no
+   * longer listed as starting afterwards.
+   */
   @Test
-  void aMemberThatBeginsToTakePartWhileTheOthersAreAskedCounts() {
-    votes.judged(1, 1, at(2, 10), false);
+  void considersMemberThatStartsWhileJournalEndsAreQueried() {
+    guard.onReplicaValidated(1, 1, at(2, 10), false);
 
     boolean admitted =
         admits(
@@ -70,7 +76,7 @@ class VoteGuardTest {
             3,
             at(2, 9),
             () -> {
-              votes.hosted(1, 1);
+              guard.onReplicaStarted(1, 1);
               return Map.of(2, at(2, 9), 3, at(2, 9));
             });
 
@@ -78,128 +84,133 @@ class VoteGuardTest {
   }
 
   @Test
-  void aCandidateWithLessThanIsNotedAsCommittedIsNotElectedThoughNobodyIsHereWhoHasIt() {
-    AckWatermark note =
+  void rejectsCandidateBelowCommittedWatermarkEvenIfNoMemberHasEntry() {
+    AckWatermark watermark =
         new AckWatermark(at(2, 5), at(2, 8), 2, OptionalLong.empty(), Map.of(1, at(2, 8)));
-    votes.publish(3, List.of(SPEC), Map.of(SPEC.id(), note));
+    guard.publishWatermarks(3, List.of(SPEC), Map.of(SPEC.id(), watermark));
 
     assertThat(admits(2, 3, at(2, 7))).isFalse();
     assertThat(admits(2, 3, at(2, 8))).isTrue();
   }
 
   @Test
-  void aReplicaOfWhichNothingIsNotedVotesOnlyWhileAllMembersAreHere() {
-    votes.judged(1, 1, at(2, 5), true);
-    votes.judged(2, 1, at(2, 5), false);
+  void replicaWithoutWatermarkVotesOnlyWhileAllMembersArePresent() {
+    guard.onReplicaValidated(1, 1, at(2, 5), true);
+    guard.onReplicaValidated(2, 1, at(2, 5), false);
     assertThat(admits(2, 1, at(2, 5))).isFalse();
     assertThat(admits(1, 2, at(2, 5))).isFalse();
 
-    votes.lost(3, 1);
+    guard.onReplicaLost(3, 1);
     assertThat(admits(2, 1, at(2, 5))).isTrue();
 
-    votes.left(3);
+    guard.onBrokerStopped(3);
     assertThat(admits(2, 1, at(2, 5))).isFalse();
-    votes.sure(1, 1);
+    guard.markVerified(1, 1);
     assertThat(admits(2, 1, at(2, 5))).isTrue();
   }
 
   @Test
-  void nobodyIsElectedOnceTheClusterEnds() {
-    votes.end();
+  void rejectsVotesAfterClusterShutdown() {
+    guard.shutDown();
 
     assertThat(admits(1, 2, at(9, 9))).isFalse();
   }
 
   @Test
-  void aVoteWaitsUntilEachStartingMemberIsJudgedOrHasFailed() {
-    votes.expect(List.of(1, 2, 3));
-    votes.judged(2, 1, at(2, 5), false);
-    votes.judged(3, 1, at(2, 5), false);
-    CompletableFuture<Boolean> early = new CompletableFuture<>();
-    Thread voter = Thread.ofPlatform().start(() -> early.complete(admits(2, 3, at(2, 5))));
+  void voteWaitsUntilEveryStartingMemberIsValidatedOrHasFailed() {
+    guard.onBrokersStarting(List.of(1, 2, 3));
+    guard.onReplicaValidated(2, 1, at(2, 5), false);
+    guard.onReplicaValidated(3, 1, at(2, 5), false);
+    CompletableFuture<Boolean> pendingVote = new CompletableFuture<>();
+    Thread voter = Thread.ofPlatform().start(() -> pendingVote.complete(admits(2, 3, at(2, 5))));
     Awaitility.await().until(() -> voter.getState() == Thread.State.TIMED_WAITING);
 
-    votes.judged(1, 1, at(2, 6), false);
+    guard.onReplicaValidated(1, 1, at(2, 6), false);
 
-    assertThat(early).succeedsWithin(Duration.ofSeconds(20)).isEqualTo(false);
-    votes.expect(List.of(1));
-    votes.left(1);
-    votes.startEnded(1);
+    assertThat(pendingVote).succeedsWithin(Duration.ofSeconds(20)).isEqualTo(false);
+    guard.onBrokersStarting(List.of(1));
+    guard.onBrokerStopped(1);
+    guard.onStartupFinished(1);
     assertThat(admits(2, 3, at(2, 5))).isTrue();
   }
 
   @Test
-  void whatAReplicaHadBeforeItWasRebuiltIsNotHeldAgainstIt() {
-    votes.learn(1, 2, at(5, 100), at(4, 90), 5);
+  void rebuildResetsMembersWatermarkButKeepsTermAndCommitIndex() {
+    guard.recordProgress(1, 2, at(5, 100), at(4, 90), 5);
 
-    votes.rebuilt(2, 1, at(4, 95));
+    guard.onReplicaRebuilt(2, 1, at(4, 95));
 
-    assertThat(votes.mayHaveAcked(1, 2)).isEqualTo(at(4, 95));
-    assertThat(votes.newestTerm(1)).isEqualTo(5);
-    assertThat(votes.complete(1, AckWatermark.NOTHING).committed()).isEqualTo(at(4, 90));
+    assertThat(guard.maxAckedEntry(1, 2)).isEqualTo(at(4, 95));
+    assertThat(guard.highestTerm(1)).isEqualTo(5);
+    assertThat(guard.completeWatermark(1, AckWatermark.EMPTY).committed()).isEqualTo(at(4, 90));
   }
 
   /**
-   * Members come, are judged, take part, grow and go, also while a vote asks them. The model knows
-   * what each of them has.
+   * Members are randomly validated, started, appended to and stopped, and some start in the middle
+   * of a vote. A reference model tracks the journal end of each.
    */
   @Test
-  void nobodyIsElectedWithLessThanAMemberThatIsHereAndWhoHasMostAlwaysMayBe() {
+  void admitsCandidateIfAndOnlyIfNoPresentMemberIsAhead() {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     Random random = new Random(seed);
-    Map<Integer, TermIndex> judged = new HashMap<>();
-    Map<Integer, TermIndex> hosted = new HashMap<>();
+    Map<Integer, TermIndex> validated = new HashMap<>();
+    Map<Integer, TermIndex> running = new HashMap<>();
     long term = 1;
     for (int step = 0; step < 20_000; step++) {
       int member = 1 + random.nextInt(3);
       switch (random.nextInt(6)) {
         case 0 -> {
-          if (!judged.containsKey(member) && !hosted.containsKey(member)) {
-            judged.put(member, at(1 + random.nextLong(term), random.nextInt(100)));
-            votes.judged(member, 1, judged.get(member), false);
+          if (!validated.containsKey(member) && !running.containsKey(member)) {
+            validated.put(member, at(1 + random.nextLong(term), random.nextInt(100)));
+            guard.onReplicaValidated(member, 1, validated.get(member), false);
           }
         }
-        case 1 -> host(member, judged, hosted);
+        case 1 -> startReplica(member, validated, running);
         case 2 ->
-            hosted.computeIfPresent(member, (_, end) -> at(end.getTerm(), end.getIndex() + 1));
+            running.computeIfPresent(member, (_, end) -> at(end.getTerm(), end.getIndex() + 1));
         case 3 -> {
           if (random.nextInt(10) == 0) {
             term++;
-            hosted.remove(member);
-            judged.remove(member);
-            votes.left(member);
+            running.remove(member);
+            validated.remove(member);
+            guard.onBrokerStopped(member);
           }
         }
         default -> {
-          Map<Integer, TermIndex> here = new HashMap<>(judged);
-          here.putAll(hosted);
-          TermIndex last = here.getOrDefault(member, at(1, random.nextInt(100)));
-          boolean hasMost = here.values().stream().allMatch(end -> end.compareTo(last) <= 0);
-          boolean meanwhile = random.nextInt(4) == 0;
+          Map<Integer, TermIndex> presentMembers = new HashMap<>(validated);
+          presentMembers.putAll(running);
+          TermIndex lastEntry = presentMembers.getOrDefault(member, at(1, random.nextInt(100)));
+          boolean isUpToDate =
+              presentMembers.values().stream().allMatch(end -> end.compareTo(lastEntry) <= 0);
+          boolean startDuringVote = random.nextInt(4) == 0;
 
           boolean admitted =
               admits(
                   member,
                   member % 3 + 1,
-                  last,
+                  lastEntry,
                   () -> {
-                    Map<Integer, TermIndex> ends = Map.copyOf(hosted);
-                    if (meanwhile) {
-                      new ArrayList<>(judged.keySet()).forEach(id -> host(id, judged, hosted));
+                    Map<Integer, TermIndex> ends = Map.copyOf(running);
+                    if (startDuringVote) {
+                      new ArrayList<>(validated.keySet())
+                          .forEach(id -> startReplica(id, validated, running));
                     }
                     return ends;
                   });
 
-          assertThat(admitted).as("seed=%d step=%d here=%s", seed, step, here).isEqualTo(hasMost);
+          assertThat(admitted)
+              .as("seed=%d step=%d present=%s", seed, step, presentMembers)
+              .isEqualTo(isUpToDate);
         }
       }
     }
   }
 
-  private void host(int member, Map<Integer, TermIndex> judged, Map<Integer, TermIndex> hosted) {
-    if (judged.containsKey(member)) {
-      hosted.put(member, judged.remove(member));
-      votes.hosted(member, 1);
+  private void startReplica(
+      int member, Map<Integer, TermIndex> validated, Map<Integer, TermIndex> running) {
+    if (validated.containsKey(member)) {
+      running.put(member, validated.remove(member));
+      guard.onReplicaStarted(member, 1);
     }
   }
 }

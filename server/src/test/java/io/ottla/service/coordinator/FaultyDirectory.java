@@ -12,7 +12,7 @@ import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.ReplicationGroup;
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
@@ -101,15 +101,15 @@ final class FaultyDirectory implements TopicDirectory, AutoCloseable {
     }
 
     @Override
-    public CompletableFuture<RoundOutcome> submit(long term, ByteBuffer payload) {
+    public CompletableFuture<ProposalOutcome> submit(long term, ByteBuffer payload) {
       return switch (next.getAndUpdate(
           fault -> fault == Fault.ALL_REFUSED || fault == Fault.LEAVING ? fault : Fault.NONE)) {
         case NONE, ERROR, LEAVING, LED_ELSEWHERE -> real.submit(term, payload);
         case REFUSED, ALL_REFUSED ->
-            CompletableFuture.completedFuture(new RoundOutcome.NotAppended("by the test"));
-        case LOST -> CompletableFuture.completedFuture(new RoundOutcome.Unknown("by the test"));
+            CompletableFuture.completedFuture(new ProposalOutcome.NotAppended("by the test"));
+        case LOST -> CompletableFuture.completedFuture(new ProposalOutcome.Unknown("by the test"));
         case LOST_BUT_APPLIED ->
-            real.submit(term, payload).thenApply(_ -> new RoundOutcome.Unknown("by the test"));
+            real.submit(term, payload).thenApply(_ -> new ProposalOutcome.Unknown("by the test"));
         case THROWN -> throw new IllegalStateException("thrown by the test");
       };
     }

@@ -153,7 +153,7 @@ class DataGroupStateMachineTest {
     assertThat(aside.resolve("00000000000000000000.log")).exists();
     assertThat(broker.resolve("topics/liked-0")).exists();
     before.force();
-    before.durable();
+    before.releaseObsoleteFiles();
     assertThat(aside).exists();
     checkpoint();
     assertThat(aside).doesNotExist();
@@ -340,7 +340,7 @@ class DataGroupStateMachineTest {
     Capture capture = store.capture();
     capture.force();
     byte[] state = capture.state();
-    capture.durable();
+    capture.releaseObsoleteFiles();
     return state;
   }
 

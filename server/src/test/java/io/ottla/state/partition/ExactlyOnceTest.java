@@ -225,7 +225,7 @@ class ExactlyOnceTest {
       var capture = store.capture();
       capture.force();
       byte[] state = capture.state();
-      capture.durable();
+      capture.releaseObsoleteFiles();
       return state;
     }
 

@@ -191,7 +191,7 @@ class PartitionStoreCrashTest {
               .as(hint)
               .isGreaterThanOrEqualTo(file.lengthBytes());
         }
-        done.durable();
+        done.releaseObsoleteFiles();
       }
 
       void checkAgainstWitness() throws IOException {

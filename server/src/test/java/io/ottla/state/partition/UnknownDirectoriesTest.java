@@ -174,7 +174,7 @@ class UnknownDirectoriesTest {
     Capture capture = store.capture();
     capture.force();
     byte[] state = capture.state();
-    capture.durable();
+    capture.releaseObsoleteFiles();
     return state;
   }
 

@@ -1,6 +1,6 @@
 package io.ottla.torture.seeded;
 
-import io.ottla.replication.api.ReplicationGroup.RoundOutcome;
+import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.state.group.cursor.Cursor;
 import io.ottla.state.group.model.GroupTable;
@@ -185,10 +185,10 @@ final class Advices {
 
   static final class NeverSent {
     @Advice.OnMethodExit
-    static void exit(@Advice.Return(readOnly = false) RoundOutcome outcome) {
-      if (outcome instanceof RoundOutcome.Unknown) {
+    static void exit(@Advice.Return(readOnly = false) ProposalOutcome outcome) {
+      if (outcome instanceof ProposalOutcome.Unknown) {
         Mutations.fired();
-        outcome = new RoundOutcome.NotAppended("never sent");
+        outcome = new ProposalOutcome.NotAppended("never sent");
       }
     }
   }

@@ -183,7 +183,7 @@ public final class BugAgent {
       case REBUILT_WITH_LESS ->
           put(
               in,
-              "io.ottla.replication.transport.ReplicaSource$Needed",
+              "io.ottla.replication.transport.ReplicaSource$Requirement",
               named("isMetBy"),
               Advices.Yes.class);
       case REPLACED_NODE_HEARD ->

@@ -51,22 +51,22 @@ enum SeededBug {
   /** A call to another node is repeated when its answer is lost. */
   CALL_REPEATED(
       new Trial.OfDuty(
-          "io.ottla.replication.rpc.PeerServerTest#aCallWithoutAnAnswerEndsInTimeAndIsNeverRepeated")),
+          "io.ottla.replication.rpc.PeerServerTest#callWithoutResponseTimesOutAndIsNotRetried")),
   /** Entries that a leader on another machine sends again do not wait for the first ones. */
   GATE_REMOVED(
       new Trial.OfDuty(
           "io.ottla.replication.remote.RemoteLinkTest"
-              + "#entriesThatAreSentAgainAreNotAckedBeforeTheyAreForced")),
+              + "#retransmittedEntriesAreNotAckedBeforeFsync")),
   /** A replica acks entries that its journal has not forced yet. */
   ACKED_BEFORE_FORCED(
       new Trial.OfDuty(
-          "io.ottla.replication.JournalPowerCutTest"
-              + "#whatAReplicaCountsAsForcedIsThereAfterAPowerCut")),
+          "io.ottla.replication.JournalPowerFailureTest"
+              + "#entriesReportedAsFsyncedSurvivePowerFailure")),
   /** A replica is rebuilt from a copy that lacks what it has acked. */
   REBUILT_WITH_LESS(
       new Trial.OfDuty(
           "io.ottla.replication.RebuildTest"
-              + "#aRebuiltReplicaHasAllThatItHadAckedHoweverSlowlyTheLeaderApplies")),
+              + "#rebuiltReplicaHasAllAckedEntriesEvenIfLeaderAppliesSlowly")),
   /** A node goes on to listen to another one whose place was given away. */
   REPLACED_NODE_HEARD(
       new Trial.OfDuty(

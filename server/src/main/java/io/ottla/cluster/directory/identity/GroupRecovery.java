@@ -102,7 +102,7 @@ public final class GroupRecovery {
 
   /** Returns whether the next start would elect no leader for the group without a recovery. */
   public boolean isNeeded() throws IOException {
-    return !look().canElect();
+    return !look().canElectLeader();
   }
 
   /** Returns lines for an operator that say what each member has. */
@@ -111,7 +111,7 @@ public final class GroupRecovery {
   }
 
   private UncleanRecovery look() throws IOException {
-    return UncleanRecovery.look(storage.disk(), spec, own());
+    return UncleanRecovery.inspect(storage.disk(), spec, own());
   }
 
   /** Returns the directories of the members that have their current ones. */
@@ -142,14 +142,14 @@ public final class GroupRecovery {
       }
     }
     UncleanRecovery salvage = look();
-    Optional<String> objection = salvage.objection(from);
+    Optional<String> objection = salvage.rejectionReason(from);
     return objection.isPresent() ? objection : collision(salvage, from);
   }
 
   private Optional<String> collision(UncleanRecovery salvage, int from) throws IOException {
     for (Map.Entry<Integer, Path> each : own().entrySet()) {
       Map<Path, Integer> groups = directories.of(each.getValue());
-      for (Path arriving : salvage.arriving(from)) {
+      for (Path arriving : salvage.incomingDirectories(from)) {
         int group = groups.getOrDefault(arriving, spec.number());
         if (each.getKey() != from && group != spec.number()) {
           return Optional.of(
@@ -163,7 +163,7 @@ public final class GroupRecovery {
 
   /** Returns lines for an operator that say what the recovery would give up. */
   public List<String> givenUp(int from) throws IOException {
-    List<String> lines = new ArrayList<>(look().givenUp(from));
+    List<String> lines = new ArrayList<>(look().describeDataLoss(from));
     List<String> partitions = new ArrayList<>();
     for (Path each : owned(own().get(from))) {
       partitions.add(each.getFileName().toString());
@@ -215,7 +215,7 @@ public final class GroupRecovery {
       }
     }
     Map<Integer, Path> places = places();
-    UncleanRecovery salvage = UncleanRecovery.look(storage.disk(), spec, places);
+    UncleanRecovery salvage = UncleanRecovery.inspect(storage.disk(), spec, places);
     Map<Integer, List<Path>> owned = new HashMap<>();
     for (Map.Entry<Integer, Path> each : places.entrySet()) {
       owned.put(each.getKey(), owned(each.getValue()));

@@ -1,0 +1,144 @@
+package io.ottla.replication.replica;
+
+import io.ottla.platform.disk.Disk;
+import io.ottla.replication.journal.JournalSyncer;
+import java.io.IOException;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.statemachine.impl.BaseStateMachine;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Base state machine that hooks into journal writes. Ratis calls {@link #flush} before it fsyncs
+ * the journal, and this class uses that callback to fsync the journal's directory and truncations.
+ */
+abstract class JournalledStateMachine extends BaseStateMachine {
+  private final Disk disk;
+  private volatile @Nullable JournalSyncer syncer;
+
+  /** The journal writer thread, or null before its first flush. */
+  private volatile @Nullable Thread writerThread;
+
+  private volatile boolean isSyncing;
+  private volatile boolean writerInterrupted;
+
+  JournalledStateMachine(Disk disk) {
+    this.disk = disk;
+  }
+
+  private JournalSyncer syncer() {
+    return Objects.requireNonNull(syncer, "not initialized");
+  }
+
+  /** Called before the journal is opened. */
+  @Override
+  public void initialize(RaftServer server, RaftGroupId groupId, RaftStorage storage)
+      throws IOException {
+    super.initialize(server, groupId, storage);
+    syncer = JournalSyncer.open(disk, storage.getStorageDir().getCurrentDir().toPath());
+  }
+
+  /**
+   * Fsyncs the journal's directory entries and truncations. Called on the journal writer thread
+   * before it fsyncs the segment. Never throws, since an {@code Error} would terminate that thread.
+   */
+  @Override
+  public CompletableFuture<Void> flush(long index) {
+    isSyncing = true;
+    writerThread = Thread.currentThread();
+    try {
+      syncer().sync(index);
+      return CompletableFuture.completedFuture(null);
+    } catch (Throwable e) {
+      return CompletableFuture.failedFuture(e);
+    } finally {
+      isSyncing = false;
+    }
+  }
+
+  /**
+   * Wakes the writer thread of a closed journal. The thread polls for work with a one-second
+   * timeout, which would delay the close. It is interrupted only while it is waiting and the
+   * journal accepts no more writes. Used when a replica is removed and when the broker shuts down.
+   *
+   * <p>A thread that has just been handed a final write is indistinguishable from an idle one. That
+   * write then fails as it would in a crash. It is never acked, because the replica has already
+   * disconnected from the network.
+   */
+  void wakeWriter(Supplier<RaftLog> journal) {
+    Thread thread = writerThread;
+    if (thread != null
+        && !isSyncing
+        && !journal.get().isOpened()
+        && thread.getState() == Thread.State.TIMED_WAITING) {
+      writerInterrupted = true;
+      thread.interrupt();
+    }
+  }
+
+  /**
+   * Returns whether {@link #wakeWriter} interrupted the writer thread, in which case a failed write
+   * does not indicate a disk failure.
+   */
+  boolean wasWriterInterrupted() {
+    return writerInterrupted;
+  }
+
+  /** Returns whether the journal writer thread has exited or has never flushed. */
+  boolean hasWriterExited() {
+    Thread thread = writerThread;
+    return thread == null || !thread.isAlive();
+  }
+
+  /**
+   * Returns the last journal entry known to be durable, or null if there is none.
+   *
+   * <p>Invariant: the result covers every entry that was in the journal and may have been acked at
+   * the time of the call, except entries that are being truncated. An entry that replaces a
+   * truncated one does not inherit its durability.
+   *
+   * <p>Ratis counts an entry as durable only once its flush index covers it. The entry at the flush
+   * index may briefly be missing from memory, because it is being added or has just been truncated.
+   * The last entry in memory is then used, which is safe because it is below the flush index.
+   *
+   * <p>Never blocks on a lock that is held during a write (see {@code RaftSettings}).
+   *
+   * @throws IllegalStateException if the journal is not open
+   */
+  @Nullable TermIndex findLastDurable(RaftLog journal) {
+    JournalSyncer currentSyncer = syncer;
+    if (currentSyncer == null) {
+      return null;
+    }
+    while (true) {
+      JournalSyncer.Truncations truncations = currentSyncer.truncations();
+      TermIndex entry =
+          lastEntryUpTo(
+              journal, Math.min(journal.getFlushIndex(), truncations.lastUnaffectedIndex()));
+      if (truncations.equals(currentSyncer.truncations())) {
+        return entry;
+      }
+    }
+  }
+
+  private static @Nullable TermIndex lastEntryUpTo(RaftLog journal, long index) {
+    TermIndex entry = journal.getTermIndex(index);
+    if (entry == null) {
+      TermIndex last = journal.getLastEntryTermIndex();
+      // If the journal now extends past the index, the entry was being added or has been purged.
+      entry = last != null && last.getIndex() <= index ? last : journal.getTermIndex(index);
+    }
+    return entry;
+  }
+
+  @Override
+  public CompletableFuture<Void> truncate(long index) {
+    return syncer().prepareTruncation(index);
+  }
+}

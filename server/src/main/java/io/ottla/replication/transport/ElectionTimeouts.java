@@ -1,0 +1,123 @@
+package io.ottla.replication.transport;
+
+import io.ottla.replication.api.ReplicationSettings;
+import java.lang.reflect.Field;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.server.DivisionProperties;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.util.TimeDuration;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Extends a broker's election timeouts while other nodes respond slowly. With fixed timeouts, slow
+ * votes would always arrive too late, and the group would never elect a leader. Timeouts affect
+ * only liveness, not safety. A single thread calls {@link #adjust}; any thread may call {@link
+ * #peakScaleFactor}.
+ *
+ * <p>Ratis has no API to change the timeouts, so two of its fields are set by reflection. Ratis
+ * reads the minimum and maximum non-atomically and fails if the minimum is greater. The maximum is
+ * therefore set first, and never below the previous minimum.
+ */
+public final class ElectionTimeouts {
+  private static final Logger LOG = LoggerFactory.getLogger(ElectionTimeouts.class);
+
+  /** The minimum timeout is raised to this multiple of the response latency. */
+  private static final int LATENCY_MULTIPLIER = 3;
+
+  /** Caps the minimum timeout at this multiple of its configured value. */
+  private static final int MAX_SCALE_FACTOR = 8;
+
+  private final RaftBrokerConfig config;
+  private final TimeoutRange configured;
+  private final TimeoutRange configuredFirstElection;
+  private TimeoutRange current;
+  private TimeoutRange currentFirstElection;
+  private volatile int peakScaleFactor = 1;
+
+  /** The bounds of a randomized election timeout. */
+  record TimeoutRange(long minMs, long maxMs) {
+    static TimeoutRange of(Duration min, Duration max) {
+      return new TimeoutRange(min.toMillis(), max.toMillis());
+    }
+
+    /**
+     * Returns this configured range, extended to the required minimum. The new maximum is never
+     * below the minimum of the previous range.
+     */
+    TimeoutRange extend(TimeoutRange previous, long requiredMinMs) {
+      long extraMs = Math.max(0, requiredMinMs - minMs);
+      return new TimeoutRange(minMs + extraMs, Math.max(maxMs + 2 * extraMs, previous.minMs()));
+    }
+  }
+
+  public ElectionTimeouts(RaftBrokerConfig config) {
+    ReplicationSettings settings = config.settings();
+    this.config = config;
+    this.configured = TimeoutRange.of(settings.electionTimeoutMin(), settings.electionTimeoutMax());
+    this.configuredFirstElection =
+        TimeoutRange.of(settings.firstElectionTimeoutMin(), settings.firstElectionTimeoutMax());
+    this.current = configured;
+    this.currentFirstElection = configuredFirstElection;
+  }
+
+  /**
+   * Returns the highest ratio so far of the maximum timeout to its configured value, rounded up.
+   */
+  public int peakScaleFactor() {
+    return peakScaleFactor;
+  }
+
+  /** Recomputes the timeouts from the recent response latency and applies them to the replicas. */
+  public void adjust(List<RaftServer.Division> replicas) {
+    long latencyMs = config.network().maxResponseLatency().toMillis();
+    long requiredMinMs =
+        Math.min(LATENCY_MULTIPLIER * latencyMs, MAX_SCALE_FACTOR * configured.minMs());
+    TimeoutRange next = configured.extend(current, requiredMinMs);
+    if (next.minMs() > configured.minMs() && current.minMs() == configured.minMs()) {
+      LOG.warn(
+          "peers are responding slowly, extending election timeouts: cluster={} broker={}"
+              + " latencyMs={}",
+          config.network().clusterId(),
+          config.brokerId(),
+          latencyMs);
+    }
+    current = next;
+    currentFirstElection = configuredFirstElection.extend(currentFirstElection, requiredMinMs);
+    peakScaleFactor =
+        Math.max(peakScaleFactor, (int) Math.ceilDiv(current.maxMs(), configured.maxMs()));
+    replicas.forEach(this::applyTo);
+  }
+
+  private void applyTo(RaftServer.Division replica) {
+    RaftProperties serverProperties = replica.getRaftServer().getProperties();
+    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
+        serverProperties, toTimeDuration(currentFirstElection.maxMs()));
+    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(
+        serverProperties, toTimeDuration(currentFirstElection.minMs()));
+    DivisionProperties properties = replica.properties();
+    if (properties.minRpcTimeoutMs() != current.minMs()
+        || properties.maxRpcTimeoutMs() != current.maxMs()) {
+      setTimeoutField(properties, "rpcTimeoutMax", current.maxMs());
+      setTimeoutField(properties, "rpcTimeoutMin", current.minMs());
+    }
+  }
+
+  private static void setTimeoutField(DivisionProperties properties, String name, long ms) {
+    try {
+      Field field = properties.getClass().getDeclaredField(name);
+      field.setAccessible(true);
+      field.set(properties, toTimeDuration(ms));
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("unsupported Ratis version: cannot set field " + name, e);
+    }
+  }
+
+  private static TimeDuration toTimeDuration(long ms) {
+    return TimeDuration.valueOf(ms, TimeUnit.MILLISECONDS);
+  }
+}
